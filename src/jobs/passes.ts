@@ -47,6 +47,8 @@ export interface StreamedRound {
 		/** Present if it drew persons. */
 		readonly rowsPerPerson?: number | undefined;
 	};
+	/** The size of the training set that the batches come from, which their filler depends on. */
+	readonly drawnFrom?: { readonly rows: number; readonly width: number };
 	/** The sum of the gradients of all training records at the global parameters. */
 	readonly gradient?: { readonly sum: Float64Array; readonly examples: number };
 	/** The result of local epochs that started from the global parameters. */

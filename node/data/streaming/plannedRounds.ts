@@ -85,11 +85,13 @@ export class PlannedRounds {
 	}
 
 	/** Like {@link batchesOf}, with how they were drawn. */
-	async stampedBatchesOf(round: number): Promise<Pick<StreamedRound, "batches" | "stamp">> {
+	async stampedBatchesOf(round: number): Promise<Pick<StreamedRound, "batches" | "stamp" | "drawnFrom">> {
+		const { trainingRows: rows, description } = this.#records.records;
 		const { sampling, rowsPerPerson } = this.#schedule;
 		return {
 			batches: await this.batchesOf(round),
 			stamp: { sampleId: randomUUID(), sampling, rowsPerPerson },
+			drawnFrom: { rows, width: inputCount(description) },
 		};
 	}
 

@@ -2,7 +2,9 @@
  * Chooses units that are summed beside a sample and then discarded, so that the work has one size for all samples.
  * Amplification by sampling assumes that a sample's size is secret, and every participant sees how long a round takes.
  */
+import { blankRows } from "../../data/blankRecords.ts";
 import type { Batch } from "../../learning/batch.ts";
+import type { StreamedRound } from "../passes.ts";
 
 /** About one sample in 30,000 is more standard deviations above the mean, and then gets no filler. */
 const DEVIATIONS = 4;
@@ -35,11 +37,30 @@ export function chooseFiller(all: Units, sampled: Int32Array, rate: number, rows
 	return Int32Array.from(persons);
 }
 
+/** A pass keeps no other records, and knows only a bound on the rows that it would read of the other persons. */
+export function makeBlankFiller(
+	round: StreamedRound,
+	sampled: Units,
+	rate: number,
+	rowsPerUnit: number,
+): Batch {
+	const { rows: all, width } = round.drawnFrom!;
+	const total = Math.min(all, round.trainingRows * rowsPerUnit);
+	const rows = countMissing(sampled.rows, rate, total, total * rowsPerUnit);
+	if (sampled.personStarts === undefined) return blankRows(width, { rows });
+
+	const missing = countMissing(sampled.personStarts.length - 1, rate, round.trainingRows);
+	return blankRows(width, {
+		rows,
+		persons: Math.min(rows, Math.max(missing, Math.ceil(rows / rowsPerUnit))),
+	});
+}
+
 /**
  * Returns how far a sample's size is below the fixed one.
  * @param squares the sum of the units' squared sizes
  */
-export function countMissing(sampled: number, rate: number, total: number, squares = total): number {
+function countMissing(sampled: number, rate: number, total: number, squares = total): number {
 	const usualLimit = rate * total + DEVIATIONS * Math.sqrt(rate * (1 - rate) * squares);
 	return Math.max(0, Math.min(total, Math.ceil(usualLimit)) - sampled);
 }

@@ -4,7 +4,6 @@ import { isDeepStrictEqual } from "node:util";
 import { AlthingError } from "#crypto/error.ts";
 import { batchOfExamples, sampleExamples } from "../../data/batches/exampleBatches.ts";
 import type { StepSampling } from "../../data/batches/streamedPass.ts";
-import { blankRows } from "../../data/blankRecords.ts";
 import type { Dataset } from "../../data/dataset.ts";
 import { noPerson, personCount } from "../../data/persons/drawRows.ts";
 import type { SplitDataset } from "../../data/split/partition.ts";
@@ -16,7 +15,7 @@ import { discard } from "../../privacy/values.ts";
 import { DEFAULT_SAMPLED_ROWS } from "../keys/personLimits.ts";
 import type { UnitChoice } from "../keys/privacyUnit.ts";
 import type { StreamedRound } from "../passes.ts";
-import { chooseFiller, countMissing } from "./filler.ts";
+import { chooseFiller, makeBlankFiller } from "./filler.ts";
 import { maxSampleSize } from "./recordReach.ts";
 import { sampleSlack } from "./sampleSlack.ts";
 
@@ -110,18 +109,9 @@ export class Sampler {
 
 	#chooseFiller(sampled: Int32Array | Batch): Int32Array | Batch {
 		const { train, streamed } = this.#source;
-		const rate = this.#origin.samplingRate;
-		if (sampled instanceof Int32Array) return chooseFiller(train, sampled, rate, this.#rowsPerPerson ?? 1);
-
-		// A pass keeps no other records, and does not count the rows of other persons.
-		const { features, rows, personStarts } = sampled;
-		if (rows === 0) return sampled;
-		const missing = countMissing(personCount(sampled), rate, streamed!.trainingRows);
-		const blank = {
-			rows: Math.round((missing * rows) / personCount(sampled)),
-			persons: personStarts && missing,
-		};
-		return blankRows(features.length / rows, blank);
+		const [rate, rowsPerUnit] = [this.#origin.samplingRate, this.#rowsPerPerson ?? 1];
+		if (sampled instanceof Int32Array) return chooseFiller(train, sampled, rate, rowsPerUnit);
+		return makeBlankFiller(streamed!, sampled, rate, rowsPerUnit);
 	}
 
 	/** @param chosen a batch, or indices of examples, which are copied only when the batch is read */

@@ -8,6 +8,7 @@ import { whole } from "#src/privacy/values.ts";
 import { planJob, tableOf } from "./site.ts";
 
 const { model } = planJob({}).planned;
+const width = model.inputs;
 const listFirst = (count: number) => Int32Array.from({ length: count }, (_, index) => index);
 
 describe("a filler", () => {
@@ -66,8 +67,13 @@ describe("a filled sample", () => {
 
 	it.each(["rows", "gradients"])("costs the same for any size, and sums only itself: %s", async (kind) => {
 		const stamp = { sampleId: "one", sampling: { kind: "poisson", rate: 0.5 } };
-		for (const size of [1, 170, 230]) {
-			const streamed = { trainingRows: 400, batches: [tableOf(size)], stamp };
+		for (const size of [0, 1, 170, 230]) {
+			const streamed = {
+				trainingRows: 400,
+				drawnFrom: { rows: 400, width },
+				batches: [tableOf(size)],
+				stamp,
+			};
 			expect(await measure(kind, { streamed })).toEqual({ worked: 240, total: size });
 		}
 
@@ -82,6 +88,27 @@ describe("a filled sample", () => {
 		}
 		expect(totals.size).toBeGreaterThan(1);
 	});
+
+	it.each(["rows", "gradients"])(
+		"costs the same for streamed persons with few or many rows: %s",
+		async (kind) => {
+			const stamp = { sampleId: "one", sampling: { kind: "poisson", rate: 0.5 }, rowsPerPerson: 4 };
+			const round = { trainingRows: 400, drawnFrom: { rows: 900, width }, stamp };
+			for (const [persons, rowsOfEach] of [
+				[0, 1],
+				[190, 1],
+				[190, 2],
+				[130, 4],
+			] as const) {
+				const streamed = { ...round, batches: [tableOf(persons, rowsOfEach)] };
+				// Half of 900 rows, and four times the square root of 900 x 4 / 4.
+				expect(await measure(kind, { streamed }, { unit: "person", rowsPerPerson: 4 })).toEqual({
+					worked: 570,
+					total: persons,
+				});
+			}
+		},
+	);
 
 	it("costs nothing more if every record is read", async () => {
 		const measured = await measure("gradients", { expectedBatch: 400 }, { samplingRate: 1 });
