@@ -30,6 +30,27 @@ it("holds a monthly curve beside a one-year estimate", async () => {
 	expect(await listFindings(keepDeaths(363), { analyses })).toContainEqual(expect.stringMatching(/up to/));
 });
 
+it.each([
+	["days / 365.25", 1, [363], true],
+	["days / 365.25", 1, [340, 395], false],
+	["round(days / 30.4375, 1)", 12, [363], true],
+	["least(days, 1825)", 365, [363], true],
+	["least(days, 1825)", 360, [340, 363], false],
+])(
+	"compares a monthly curve with one of %s up to %d, with deaths on days %j",
+	async (expression, end, deaths, isHeld) => {
+		const derive = { other: { expression, bounds: [0, 5000] } };
+		const analyses = [
+			{ ...curve, step: 30 },
+			{ ...curve, time: "other", times: [end] },
+		];
+		for (const ordered of [analyses, analyses.toReversed()]) {
+			const findings = await listFindings(keepDeaths(...deaths), { analyses: ordered, derive });
+			expect(findings.filter((one) => one.includes("up to 360"))).toHaveLength(Number(isHeld));
+		}
+	},
+);
+
 it.each([[[355]], [[340, 355]]])("holds 330 beside 365 days with deaths on days %j", async (deaths) => {
 	const analyses = [330, 365].map((time) => ({ ...curve, times: [time] }));
 	expect(await listFindings(keepDeaths(...deaths), { analyses })).not.toEqual([]);
