@@ -52,7 +52,7 @@ export const cumulativeIncidenceCells: SmallCells<CumulativeIncidence> = {
 		const byGroup = result.causes[0]!.curves.map((_, group) => shownCauses(result, group, rules));
 		// The exits of one cause's points would give those of another back.
 		const hideCurve = (curve: Curve, group: number, at: number) => ({
-			...hideCurveCounts(curve, byGroup[group]!.includes(null) ? null : curve.events, rules),
+			...hideCurveCounts(curve, result, byGroup[group]!.includes(null) ? null : curve.events, rules),
 			events: byGroup[group]![at],
 		});
 		const causes = result.causes.map((cause, at) => ({

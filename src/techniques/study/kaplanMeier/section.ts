@@ -42,11 +42,14 @@ export const kaplanMeierPresentation: KindPresentation<KaplanMeierSpec, KaplanMe
 
 export const kaplanMeierCells: SmallCells<KaplanMeier> = {
 	listCounts: (result) => listCurveCounts(result, [result.curves]),
-	hideFields({ curves, records }, rules) {
+	hideFields(result, rules) {
+		const { curves, records } = result;
 		const hidesGroups = curves.some((one) => shownEvents(one, rules) === null);
 		const total = shownEvents({ records, events: sumOf(curves.map(({ events }) => events)) }, rules);
 		return {
-			curves: curves.map((curve) => hideCurveCounts(curve, shownGroupEvents(curve, curves, rules), rules)),
+			curves: curves.map((curve) =>
+				hideCurveCounts(curve, result, shownGroupEvents(curve, curves, rules), rules),
+			),
 			...(hidesGroups && total !== null && { totalEvents: total }),
 		};
 	},

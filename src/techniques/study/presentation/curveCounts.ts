@@ -1,5 +1,7 @@
 /** Hides the counts of a curve's points with those of the curve. */
-import type { Curve } from "../contract/answer.ts";
+import type { Curve, CurveAnalysis } from "../contract/answer.ts";
+import { roundTo } from "../rounding.ts";
+import { roundPart } from "./sizes.ts";
 import { isFew, type Rules } from "./smallCells.ts";
 
 /**
@@ -7,16 +9,31 @@ import { isFew, type Rules } from "./smallCells.ts";
  * at risk that is small.
  * @param events null if they are hidden
  */
-export function hideCurveCounts(curve: Curve, events: number | null, rules: Rules): object {
+export function hideCurveCounts(
+	curve: Curve,
+	whole: CurveAnalysis,
+	events: number | null,
+	rules: Rules,
+): object {
 	const hidesTotal = events === null || rules.size !== undefined;
+	const risks = listAtRisk(curve, whole, rules);
 	const points = curve.points.map((point, at) => {
-		const isSmall = isFew(point.atRisk, rules);
-		const hidesExits = hidesTotal || isSmall || isFew(curve.points[at + 1]?.atRisk ?? 0, rules);
+		const isSmall = isFew(risks[at]!, rules);
+		const hidesExits = hidesTotal || isSmall || isFew(risks[at + 1] ?? 0, rules);
 		return {
 			...point,
-			...(isSmall && { atRisk: null }),
+			atRisk: isSmall ? null : risks[at],
 			...(hidesExits && { events: null, censored: null }),
 		};
 	});
 	return { ...curve, events, points };
+}
+
+/** A number at risk ends in the same digit as its curve's size, so it is counted down from the rounded size. */
+function listAtRisk({ group, records, points }: Curve, whole: CurveAnalysis, rules: Rules): number[] {
+	if (rules.size === undefined) return points.map(({ atRisk }) => atRisk);
+	const size = records === whole.records ? rules.shownRecords! : roundPart(records, rules, [whole.by, group]);
+	return points.map(({ atRisk }) =>
+		Math.max(1, size - roundTo(records - atRisk, rules.setting.smallestCell)),
+	);
 }

@@ -42,7 +42,8 @@ export function coarsenParts(result: Pick<AnalysisResult, "records">, rules: Rul
 
 		if (key === "persons")
 			return Math.min(roundPart(value, rules, value === Object(result).persons ? [key] : []), totals.records);
-		if (SIZE_FIELDS.includes(key) && typeof value === "number") {
+		// A curve has rounded its own numbers at risk.
+		if (SIZE_FIELDS.includes(key) && key !== "atRisk" && typeof value === "number") {
 			const group = key === "records" && "group" in this ? [Object(result).by, this.group] : [];
 			return value === result.records ? totals.records : roundPart(value, rules, group);
 		}

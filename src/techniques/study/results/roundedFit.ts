@@ -50,8 +50,9 @@ export function roundFit(gated: object, exact: object, near: Near, spec: Analysi
 		if (TOTALS.includes(key)) return undefined;
 		if (key === "roc") return value.map((point: number[]) => point.map(roundShare));
 		if (value?.cumulative !== undefined && value.means) return roundHazard(value, fit as Fit, all);
+		if (fit === undefined && key === "median") return roundMedian(value, countUnits(this));
 		// The points of a curve are rounded already.
-		if (fit === undefined && (key === "median" || (value?.time !== undefined && !value.group))) return value;
+		if (fit === undefined && value?.time !== undefined && !value.group) return value;
 		if (typeof value?.lower === "number" && typeof value.upper === "number")
 			return roundInterval(value, countUnits(this), /ratio$/i.test(key) || value.measure === "ratio");
 		if (key === "standardDeviations") return value.map((one: number) => roundScale(one, all));
@@ -96,6 +97,12 @@ function measureDrift({ coefficients, termMeans, means }: CoxFit, rounded: Fit):
 		return mean * (rounded.coefficients[at]!.estimate! - estimate!);
 	});
 	return sumOf(drifts);
+}
+
+/** One of n records moves a median time by about 2/n of it, upward if the record outlives it. */
+function roundMedian({ estimate, lower, upper }: Estimate, units: number): Estimate {
+	const round = (time: number | null) => time && roundBeyondOne(time, (2 * (estimate ?? time)) / units);
+	return { estimate: round(estimate), lower: round(lower), upper: round(upper) };
 }
 
 /** Keeps two digits, or three if the third is as coarse as the covariance's steps. */

@@ -1,6 +1,6 @@
 /** A rounded result beside an exact one must not show where the one further patient is. */
 import { expect, it } from "vitest";
-import type { TableOne } from "#src/techniques/study/contract/answer.ts";
+import type { KaplanMeier, TableOne } from "#src/techniques/study/contract/answer.ts";
 import { generateCohort } from "./patients.ts";
 import { runInTurn } from "./showingNode.ts";
 
@@ -60,6 +60,38 @@ it("shows the same rounded categories, whichever levels the one further patient 
 		expect(await showWith(levels[1], keys)).toEqual(shown);
 		expect(JSON.stringify(shown)).not.toContain("anchors");
 	}
+});
+
+it.each([
+	[144, 164],
+	[144, 145],
+	[149, 150],
+])("shows the same numbers at risk and medians for arms of %i and %i", async (...sizes) => {
+	const showCurves = async (arm: string) => {
+		const rows = ["control", "drug"].flatMap((own, at) =>
+			Array.from({ length: sizes[at]! }, (_, row) => ({
+				arm: own,
+				bmi: (20 + (row % 13)) as number | null,
+				days: Math.min(1000, 10 + 9 * row),
+				died: Number(row < 100),
+			})),
+		);
+		rows.push({ arm, bmi: null, days: 1000, died: 0 });
+		const table = Object.fromEntries(
+			(["arm", "bmi", "days", "died"] as const).map((name) => [name, rows.map((row) => row[name])]),
+		);
+		const curve = { kind: "kaplan_meier", time: "days", event: "died", by: "arm" };
+		const [, later] = await runInTurn(table, [[{ ...curve, where: "bmi is not null" }], [curve]]);
+		const { curves } = later!.shown[0] as KaplanMeier;
+		return curves.map(({ points, median }) => ({
+			atRisk: points.map(({ atRisk }) => atRisk),
+			median: median.estimate,
+		}));
+	};
+	const curves = await showCurves("control");
+	expect(new Set(curves[0]!.atRisk).size).toBeGreaterThan(4);
+	expect(curves[0]!.median).toBeCloseTo(4.5 * sizes[0], -2);
+	expect(await showCurves("drug")).toEqual(curves);
 });
 
 it("rounds its own counts if the earlier table has many more records", async () => {
