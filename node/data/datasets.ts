@@ -502,7 +502,7 @@ export class Datasets implements DataService {
 		return sketches.length === 0 ? undefined : { key: await this.#index.key(), sketches };
 	}
 
-	readonly sumRows = (dataset: RegisteredDataset) => this.#index.sumRows(dataset);
+	readonly digestContent = (dataset: RegisteredDataset) => this.#index.digestContent(dataset);
 
 	/** The limits under which the node reads any source. */
 	get settings(): StreamingConfig {

@@ -18,7 +18,7 @@ import type { Datasets } from "../data/datasets.ts";
 import type { FederationCommands } from "../federation/commands.ts";
 import type { Federation } from "../federation/federation.ts";
 import type { Claim } from "../jobs/admission/standing.ts";
-import { isTried } from "../jobs/admission/studyTrials.ts";
+import { isTried } from "../jobs/admission/triedJobs.ts";
 import type { AllJobs } from "../jobs/allJobs.ts";
 import type { JobRuntime } from "../jobs/runtime/jobRuntime.ts";
 import { codeItem, codeRequest, withCode } from "./codeRequests.ts";

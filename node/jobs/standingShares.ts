@@ -4,7 +4,7 @@ import { isCurrentProposal } from "../../protocols/agreement/index.ts";
 import { traitsOf } from "../../src/catalog/techniques.ts";
 import { hasStartedWith } from "./admission/standing.ts";
 import { partsIn } from "./admission/studyNotes.ts";
-import { isTried } from "./admission/studyTrials.ts";
+import { isTried } from "./admission/triedJobs.ts";
 import type { JobDecisions } from "./decisions/index.ts";
 import type { JobsOptions } from "./jobsOptions.ts";
 import type { SharedParts } from "./sharedParts.ts";

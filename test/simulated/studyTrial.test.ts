@@ -28,7 +28,7 @@ const PLAIN = { kind: "glm", formula: "bili ~ albumin" };
 /** The highest bilirubin is that of one patient, who is at the second node. */
 const WITHOUT_ONE = "bili < 28";
 const NEW_PATIENTS = ["1931-02-03,1.3,3.3,10.5", "1941-05-06,2.1,3.6,11.5"];
-const CHANGED = /records differ from those that job .* read, possibly in only a few/;
+const CHANGED = /records differ from those that job .* read, and their number is nearly the same/;
 let fleet: Fleet;
 
 beforeAll(async () => {
@@ -145,9 +145,16 @@ it("her hospital is not asked about her again for another column, even after a r
 	expect((await completed(job)).answer).toMatchObject({ organizations: 3 });
 });
 
+const correct = (rows: string[]) => rows.with(5, rows[5]!.replace(/,[\d.]+/, ",1.234"));
+
 it.each<[string, (rows: string[]) => string[], RegExp]>([
 	["without two", (rows) => rows.slice(0, -2), /deliveries differ by only 2 of your records/],
-	["with a corrected value", (rows) => rows.with(5, rows[5]!.replace(/,[\d.]+/, ",1.234")), CHANGED],
+	["with a corrected value", correct, CHANGED],
+	[
+		"with a corrected value and a new column",
+		(rows) => correct(rows).map((row, at) => `${row},${at || "number"}`),
+		CHANGED,
+	],
 	["with two others instead of two", (rows) => [...rows.slice(0, -2), ...NEW_PATIENTS], CHANGED],
 ])(
 	"a repeated study waits after its records were removed, and added again %s",
@@ -158,7 +165,9 @@ it.each<[string, (rows: string[]) => string[], RegExp]>([
 		const register = async (rows: string[]) => {
 			await node.call("data.remove", { name: "patients" });
 			await writeFile(path, rows.join("\n"));
-			await node.call("data.add", { name: "patients", path, description, accept: true });
+			const ignore = rows[0]!.endsWith(",number") ? ["number"] : undefined;
+			const schema = { ...description, ignore };
+			await node.call("data.add", { name: "patients", path, description: schema, accept: true });
 		};
 		await register(change(text.split("\n")));
 

@@ -11,9 +11,8 @@ import { listWholePairings, mayEvadeSample } from "../overlap/extract.ts";
 import { equalImagesIn, sharesImages } from "../overlap/imageSketch.ts";
 import { MIN_OVERLAP } from "../overlap/overlap.ts";
 import { type CommonPersons, comparePersons } from "../overlap/personSketch.ts";
-import { type RowSums, sumRows } from "../overlap/rowSums.ts";
 import { sketchedFiles } from "../overlap/sharedFiles.ts";
-import { MAX_DIGESTS, type Sketch } from "../overlap/sketch.ts";
+import type { Sketch } from "../overlap/sketch.ts";
 import { unionOf } from "../overlap/union.ts";
 import {
 	accountOf,
@@ -306,21 +305,10 @@ export class RecordIndex {
 		return sketches;
 	}
 
-	/** Returns undefined if some records have no sketch. A database is read again, because it changes without notice. */
-	async sumRows(dataset: RegisteredDataset): Promise<RowSums | undefined> {
-		const parts = [];
-		for (const part of dataset.deliveries ? this.#options.partsOf(dataset) : [dataset]) {
-			const records = recordsOf(part);
-			const stored = await this.#sketches.get(records);
-			// Earlier releases kept no digests of all rows, and a sample's sums cannot be compared with theirs.
-			const isPartial = stored?.allDigests === undefined && rowsIn(records) <= MAX_DIGESTS;
-			const isRead = isPartial || locationOf(part)?.kind === "postgres";
-			const now = isRead ? await this.#readAgain(part) : undefined;
-			const sketch = now?.sketch ?? (isPartial ? undefined : stored);
-			if (sketch === undefined || part.content === undefined) return undefined;
-			parts.push({ content: now?.content ?? records.content, sketch });
-		}
-		return sumRows(parts);
+	/** Returns a dataset's `content`. A database is read again, because it changes without notice. */
+	async digestContent(dataset: RegisteredDataset): Promise<string | undefined> {
+		if (locationOf(dataset)?.kind !== "postgres") return dataset.content;
+		return ((await this.#readAgain(dataset)) ?? dataset).content;
 	}
 
 	/** See {@link SketchStore.list}. */

@@ -1,7 +1,6 @@
 /** What a node remembers of exact jobs across restarts. A note has no value of a record. */
 
 import { z } from "zod";
-import { rowSumsSchema } from "../../data/overlap/rowSums.ts";
 import { defineCollection } from "../../store/collection.ts";
 import type { Collection, Store } from "../../store/index.ts";
 
@@ -13,8 +12,8 @@ const noteSchema = z.strictObject({
 	order: z.int().optional(),
 	/** The number of records in the job's deliveries, which may be removed or replaced later. */
 	rows: z.int().optional(),
-	/** Keyed sums that show whether a few of those records have changed. They never leave the node. */
-	rowSums: rowSumsSchema.optional(),
+	/** The digest of those records, `COLUMNS/ROWS/SUM`. It never leaves the node. */
+	content: z.string().optional(),
 	/** The findings that a person was shown and accepted, and the edition of the dataset that they are about. */
 	review: z.strictObject({ edition: z.string(), findingKeys: z.array(z.string()) }).optional(),
 	/** A person approved the study without these analyses. */

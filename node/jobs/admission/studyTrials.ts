@@ -5,9 +5,8 @@
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { AlthingError, hasCode } from "#crypto/error.ts";
-import type { PeerId } from "#crypto/primitives/identity.ts";
 import { shownSchema } from "#src/catalog/ownSchema.ts";
-import { techniqueOf, traitsOf } from "#src/catalog/techniques.ts";
+import { traitsOf } from "#src/catalog/techniques.ts";
 import { isSameValue } from "#src/data/schemaDifferences.ts";
 import { MAX_FLAGGED_JOBS } from "#src/jobs/commonDisclosures.ts";
 import { DEFAULT_SMALLEST_CELL } from "#src/jobs/traits.ts";
@@ -28,20 +27,19 @@ import {
 	type Summary,
 	type TrialOutcome,
 } from "#src/techniques/study/trial/question.ts";
-import type { AuditLog } from "../../api/compliance/auditLog.ts";
 import { oneAtATime } from "../../api/oneAtATime.ts";
 import type { LocalTrial } from "../../api/operations/inbox.ts";
-import type { Datasets, RegisteredDataset } from "../../data/datasets.ts";
+import type { RegisteredDataset } from "../../data/datasets.ts";
 import { editionOf } from "../../data/deliveries/deliveryStore.ts";
-import { countChangedRows, differInFewRows, type RowSums } from "../../data/overlap/rowSums.ts";
 import type { Logger } from "../../logging/logger.ts";
+import { describeChange } from "./changedRecords.ts";
 import { pinnedIfPresent, rowsOf } from "./deliveries.ts";
 import { holdOf, type Outcome } from "./holdStates.ts";
 import { listSmallCohortWarnings, type ProposedJob } from "./minimumRecords.ts";
-import { columnsNeeded } from "./readColumns.ts";
 import type { StartingParameters } from "./startingParameters.ts";
-import { partsIn, type StudyNote, type StudyNotes } from "./studyNotes.ts";
+import { partsIn, type StudyNote } from "./studyNotes.ts";
 import { timeLimitsOf } from "./timeLimits.ts";
+import type { Job, TriedRecords } from "./triedJobs.ts";
 
 /** How long an approver's request waits for a trial. */
 const PATIENCE_MS = 10_000;
@@ -60,36 +58,14 @@ const FAILED_COUNT_WARNINGS: readonly string[] = [
 	"Your node could not count your records in this study's cohort, and its log says why. Check again after the operator has removed the cause.",
 ];
 
-interface Job extends Omit<ProposedJob, "charter"> {
-	readonly agreement: {
-		readonly isOpen: boolean;
-		readonly ownResponse: object | undefined;
-		readonly holds?: ReadonlyMap<PeerId, unknown>;
-	};
-}
-
-type SummedDataset = RegisteredDataset & { readonly rowSums: RowSums | undefined };
-
 const NO_FINDINGS: TrialOutcome = {
 	findings: [],
 	flaggedAnalyses: [],
 	uncompared: [],
 };
 
-/**
- * Whether this organization tries a job on its own records. Whether it accepts a private job must not depend on them.
- * Only an admin, who may read them anyway, can submit a single-organization job without noise.
- */
-export function isTried({ spec, self }: Pick<Job, "spec" | "self">): boolean {
-	const { promise, bringsRecords } = traitsOf(spec);
-	return promise === undefined && !techniqueOf(spec).alone && (bringsRecords?.(self) ?? true);
-}
-
-export interface StudyTrialsOptions {
-	readonly datasets: Pick<Datasets, "get" | "source" | "streams" | "sumRows">;
-	readonly store: { readonly audit: Pick<AuditLog, "entries"> };
+export interface StudyTrialsOptions extends TriedRecords {
 	readonly limits: { readonly taskSeconds?: number | undefined };
-	readonly notes: Pick<StudyNotes, "of" | "add">;
 	readonly log: Pick<Logger, "warn">;
 	readonly starting: Pick<StartingParameters, "fetchPacked">;
 }
@@ -181,11 +157,11 @@ export class StudyTrials {
 		void this.#outcomeOf(job);
 	}
 
-	/** Notes the records that a job will read. Their sums may take a pass over a database, which only later trials await. */
+	/** Notes the records that a job will read. Their digest may take a pass over a database, which only later trials await. */
 	async noteRecords(jobId: string, dataset: RegisteredDataset): Promise<void> {
 		const { datasets, notes, log } = this.#options;
 		await notes.add(jobId, { rows: rowsOf(dataset) });
-		this.#inTurn(async () => notes.add(jobId, { rowSums: await datasets.sumRows(dataset) })).catch(
+		this.#inTurn(async () => notes.add(jobId, { content: await datasets.digestContent(dataset) })).catch(
 			(error: unknown) => log.warn({ job: jobId, err: error }, "could not note the job's records"),
 		);
 	}
@@ -308,23 +284,13 @@ export class StudyTrials {
 		const others = jobs.map((other) => this.#described(other, dataset, job));
 		const outcome = await this.#try(job, dataset, others, smallestCell);
 
-		const { store, datasets, notes } = this.#options;
-		const hasSums = jobs.some(({ jobId }) => notes.of(jobId).rowSums);
-		const now = { ...dataset, rowSums: hasSums ? await datasets.sumRows(dataset) : undefined };
-		const missed = new Set(
-			await Array.fromAsync(store.audit.entries({ types: ["backup.job_missed"] }), ({ job }) => job),
-		);
-		const unsettled = this.#isChangeAccepted(job, jobs, now)
-			? jobs.filter(({ jobId }) => missed.has(jobId))
-			: jobs;
-		const grown = unsettled.flatMap((one) =>
-			this.#changesSince(one, now, smallestCell, missed.has(one.jobId)),
-		);
+		const change = await describeChange(job, jobs, dataset, this.#options);
 		return {
 			...outcome,
 			edition: editionOf(dataset),
-			findings: [...outcome.findings, ...grown.slice(0, 1)],
-			flaggedAnalyses: grown.length > 0 && isExactStudy(spec) ? otherAnalyses(spec) : outcome.flaggedAnalyses,
+			findings: [...outcome.findings, ...change],
+			flaggedAnalyses:
+				change.length > 0 && isExactStudy(spec) ? otherAnalyses(spec) : outcome.flaggedAnalyses,
 			uncompared: [...outcome.uncompared, ...unreadable.map((id) => `job ${id.slice(0, 12)}`)],
 		};
 	}
@@ -355,7 +321,10 @@ export class StudyTrials {
 
 	#described(job: Job, dataset: RegisteredDataset, tried: Job): OtherJob {
 		const { spec } = job;
-		const named = { title: titleOf(job), isAccepted: job.agreement.ownResponse !== undefined };
+		const named = {
+			title: nameJob(spec.name, job.jobId),
+			isAccepted: job.agreement.ownResponse !== undefined,
+		};
 		const { review } = this.#options.notes.of(job.jobId);
 		const isReviewed =
 			named.isAccepted && spec.data.set === dataset.name && review?.edition === editionOf(dataset);
@@ -365,48 +334,6 @@ export class StudyTrials {
 		if (isExactStudy(spec) && isComputable(spec))
 			return { ...named, isReviewed, findingKeys: review?.findingKeys, study: spec };
 		return { ...named, ...summarize(job, dataset) };
-	}
-
-	/** Whether jobs that were tried and accepted have read these very records, in every column that the job reads. */
-	#isChangeAccepted(job: Job, others: readonly Job[], now: SummedDataset): boolean {
-		const listColumns = ({ spec, proposal, self }: Job) =>
-			columnsNeeded({ spec, submitter: proposal.submitter }, now, self);
-		const accepted = others.filter(isTried).filter(({ jobId, spec, agreement }) => {
-			const { rowSums } = this.#options.notes.of(jobId);
-			const isSame = rowSums && now.rowSums && countChangedRows(rowSums, now.rowSums) === 0;
-			return isSame && agreement.ownResponse !== undefined && spec.data.set === now.name;
-		});
-		if (accepted.length === 0) return false;
-
-		const [needed, read] = [listColumns(job), accepted.map(listColumns)];
-		if (read.includes("all")) return true;
-		return needed !== "all" && new Set(needed).isSubsetOf(new Set(read.flat()));
-	}
-
-	/** The same sums before and after a small delivery or a correction differ by those records. */
-	#changesSince(other: Job, now: SummedDataset, smallestCell: number, isMissed: boolean): string[] {
-		// The part of a held study may run at any time, on the deliveries that the study has pinned.
-		const mayRun =
-			other.agreement.ownResponse !== undefined ||
-			(isDivisible(other.spec) && other.agreement.holds?.has(other.self));
-		const { datasets, notes } = this.#options;
-		// The job of an earlier release has no note.
-		const { rows: noted, rowSums } = notes.of(other.jobId);
-		if (!mayRun || (noted === undefined && other.spec.data.set !== now.name)) return [];
-		const rows = isMissed
-			? fewestUnreadRows(other, now)
-			: Math.abs(rowsOf(now) - (noted ?? rowsOf(pinnedIfPresent(datasets, other) ?? now)));
-		const those = `those that ${titleOf(other)} ${isMissed ? "may have read" : "read"}`;
-		if (rows > 0 && rows < smallestCell)
-			return [`Your deliveries differ by only ${rows} of your records from ${those}.`];
-		if (!rowSums || !now.rowSums) return [];
-
-		// A correction of one person may change all of that person's rows.
-		const persons = now.persons ? now.persons.training + now.persons.heldOut : rowsOf(now);
-		if (!differInFewRows(rowSums, now.rowSums, (smallestCell * rowsOf(now)) / persons)) return [];
-		return [
-			`Your records differ from ${those}, possibly in only a few that were edited, added or removed. Subtracting the results can reveal the change. Your approval also covers later jobs that read the same columns.`,
-		];
 	}
 
 	#failure({ jobId, spec }: Job, error: unknown): TrialOutcome {
@@ -455,20 +382,6 @@ function heldOf(study: ResolvedStudyJob, flagged: readonly number[], room: numbe
 	const last = ownFlags(study, flagged)[room - 1] ?? Infinity;
 	const rest = runnableWithout(study, flagged).filter((index) => index < last);
 	return rest.length === 0 ? undefined : otherAnalyses(study, rest);
-}
-
-/**
- * A job that ran after a restored backup has no pin. It may have read any run of deliveries, which begins with the first
- * unless the job spends budget. Returns the fewest records that a run lacks, other than none, or 0 if no run lacks any.
- */
-function fewestUnreadRows({ spec }: Job, { deliveries = [] }: RegisteredDataset): number {
-	const sizes = deliveries.map(rowsOf).filter((rows) => rows > 0);
-	if (sizes.length < 2) return 0;
-	return Math.min(sizes.at(-1)!, traitsOf(spec).promise === undefined ? Infinity : sizes[0]!);
-}
-
-function titleOf({ jobId, spec }: Job): string {
-	return nameJob(spec.name, jobId);
 }
 
 function reportOf({ findings, uncompared, acceptanceNote }: TrialOutcome, job: Job): LocalTrial {

@@ -10,7 +10,7 @@ import { type Acceptance, refuse } from "../admission/judgement.ts";
 import { keysPerYearOf } from "../admission/keyQuota.ts";
 import { mayHavePart } from "../admission/partRules.ts";
 import { type Claim, shareOf } from "../admission/standing.ts";
-import { isTried } from "../admission/studyTrials.ts";
+import { isTried } from "../admission/triedJobs.ts";
 import type { JobRuntime } from "../runtime/jobRuntime.ts";
 import type { Decision } from "../state/auditEntries.ts";
 import type { DecisionOptions, DecisionParts, Verdict } from "./contract.ts";

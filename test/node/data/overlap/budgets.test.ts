@@ -15,7 +15,6 @@ import { SketchStore } from "#node/data/accounts/sketchStore.ts";
 import { Datasets } from "#node/data/datasets.ts";
 import { detailOf } from "#node/data/datasetViews.ts";
 import { retireUnsafeSchemas } from "#node/data/measuring/unsafeSchemas.ts";
-import { countChangedRows, sumRows } from "#node/data/overlap/rowSums.ts";
 import { DataStreams } from "#node/data/streaming/streams.ts";
 import { createKeystore } from "#node/keystore/keystore.ts";
 import { openStore, rewriteStore, type Store } from "#node/store/index.ts";
@@ -237,18 +236,13 @@ it("recognizes records as Parquet, in Postgres and with other number spelling", 
 	expect(["parquet", "spelled", "database"].map(accountOf)).toEqual(Array(3).fill("first"));
 });
 
-it("counts the rows in which two files, or a database at two times, differ", async () => {
-	const sumOf = (name: string) => datasets.sumRows(datasets.require(name)).then((sums) => sums!);
+it("notices a correction of a file or a database, and no other order of the rows", async () => {
+	const digest = (name: string) => datasets.digestContent(datasets.require(name));
 	await add("first", A);
-	const first = await sumOf("first");
-	const countChanged = async (name: string, rows: readonly Row[]) => {
-		await add(name, rows);
-		return countChangedRows(first, await sumOf(name));
-	};
-	expect(await countChanged("reordered", A.toReversed())).toBe(0);
-	expect(await countChanged("corrected", A.with(7, { ...A[7], weight: 121 }))).toBe(1);
-	expect(await countChanged("exchanged", [...A.slice(2), ...B.slice(0, 2)])).toBeOneOf([1, 2]);
-	expect(await countChanged("renewed", [...A.slice(40), ...B.slice(0, 40)])).toBeGreaterThan(15);
+	await add("reordered", A.toReversed());
+	await add("corrected", A.with(7, { ...A[7], weight: 121 }));
+	expect(await digest("reordered")).toBe(await digest("first"));
+	expect(await digest("corrected")).not.toBe(await digest("first"));
 
 	const rows = A.map(({ age, ill }) => [`${age}`, `${ill}`]);
 	const columns = [["age", "integer"] as const, ["ill", "text"] as const];
@@ -258,21 +252,15 @@ it("counts the rows in which two files, or a database at two times, differ", asy
 		await writeFile(credentials, "user: reader\npassword: secret\n", { mode: 0o600 });
 		const path = `postgres://127.0.0.1:${server.port}/clinic`;
 		await add("database", [{ age: 0, ill: true }], { path, table: "patients", credentials });
-		const before = await sumOf("database");
-		expect(countChangedRows(before, await sumOf("database"))).toBe(0);
+		const before = await digest("database");
+		expect(await digest("database")).toBe(before);
 		rows[7]![0] = "99";
-		expect(countChangedRows(before, await sumOf("database"))).toBe(1);
+		expect(await digest("database")).not.toBe(before);
 		rows.push(...rows.slice(0, 12));
-		expect(countChangedRows(before, await sumOf("database"))).toBeGreaterThanOrEqual(12);
+		expect((await digest("database"))!.split("/")[1]).toBe(`${rows.length}`);
 	} finally {
 		await server.close();
 	}
-});
-
-it("notices an edit outside the sample of a table that is too large for all its digests", () => {
-	const sketch = { digests: Float64Array.of(1e6, 2e6) } as never;
-	const sumOf = (sum: number) => sumRows([{ content: `3/2000000/${sum}`, sketch }]);
-	expect([7e9, 8e9].map((sum) => countChangedRows(sumOf(7e9), sumOf(sum)))).toEqual([0, 1]);
 });
 
 it("adds up costs if the split differs, and takes the larger part only if it is the same", {

@@ -10,17 +10,16 @@ const createJob = (jobId: string, agreement: object = { isOpen: true }) =>
 	({ jobId, spec, agreement, self: "us", proposal: { submitter: "them" } }) as Parameters<
 		StudyTrials["holds"]
 	>[0];
-const BEFORE = { rows: 100, sums: Array<number>(256).fill(0) };
-const CORRECTED = { rows: 100, sums: [...BEFORE.sums].fill(1, 0, 2) };
+const [BEFORE, CORRECTED] = ["2/100/7", "2/100/8"];
 const ACCEPTED = { ownResponse: { accept: true } };
 
 it("holds a study after an approved one on the corrected records only if it reads another column", async () => {
-	const notes: Record<string, StudyNote> = { before: { rows: 100, rowSums: BEFORE } };
+	const notes: Record<string, StudyNote> = { before: { rows: 100, content: BEFORE } };
 	const jobs = [createJob("before", ACCEPTED)];
 	const datasets = {
 		get: (name: string) => ({ name, description, path: "", addedAt: "", trainingRows: 100, heldOutRows: 0 }),
 		source() {},
-		sumRows: async () => CORRECTED,
+		digestContent: async () => CORRECTED,
 		streams: { trial: async () => ({ findings: [], flaggedAnalyses: [], uncompared: [] }) },
 	};
 	const options = {
@@ -34,7 +33,7 @@ it("holds a study after an approved one on the corrected records only if it read
 	const held = createJob("held");
 	expect(await trials.holds(held)).toBe(true);
 	await trials.report(held);
-	notes.held = { rows: 100, rowSums: CORRECTED, order: 1, review: trials.reviewOf(held) };
+	notes.held = { rows: 100, content: CORRECTED, order: 1, review: trials.reviewOf(held) };
 	jobs.push(createJob("held", ACCEPTED));
 	trials.resetHolds(held);
 

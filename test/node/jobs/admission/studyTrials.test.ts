@@ -15,7 +15,7 @@ vi.mock("node:timers/promises", async (original) => {
 
 const description = schemaOf({ age: [20, 30] });
 const spec = jobOf(description, { analyses: [{ kind: "table_one", columns: ["age"] }] });
-const ROW_SUMS = { rows: 100, sums: Array<number>(256).fill(0) };
+const CONTENT = "1/100/7";
 const jobWith = (jobId: string, agreement: object = { isOpen: true }) =>
 	({ jobId, spec, agreement, self: "us", proposal: { submitter: "them" } }) as Parameters<
 		StudyTrials["holds"]
@@ -55,7 +55,7 @@ function trialsWith(
 		log,
 		notes: { of: (jobId: string) => notes[jobId] ?? {} },
 		store: { audit: { entries: () => [{ job: "missed" }] } },
-		datasets: { get, source() {}, sumRows: async () => ROW_SUMS, streams: { trial } },
+		datasets: { get, source() {}, digestContent: async () => CONTENT, streams: { trial } },
 	};
 	const trials = new StudyTrials(
 		options as never,
@@ -170,23 +170,27 @@ it.each([
 });
 
 it.each([
-	[0, undefined, false],
-	[1, undefined, true],
-	[9, undefined, true],
-	[10, undefined, false],
-	[100, undefined, false],
-	[39, 25, true],
-	[40, 25, false],
-	[128, 2, false],
-])("after %i of 100 rows of %s persons were edited, holds a study: %s", async (edited, persons, isHeld) => {
-	const { trials, others, notes } = trialsWith(() => [], undefined, undefined, persons);
-	others.push(jobWith("earlier", { ownResponse: { accept: true } }));
-	notes.earlier = { rows: 100 };
-	expect(await trials.holds(jobWith("after a note without sums"))).toBe(false);
+	[CONTENT, undefined, false],
+	["1/100/8", undefined, true],
+	["2/100/8", undefined, true],
+	["1/91/8", undefined, true],
+	["1/90/8", undefined, false],
+	["1/109/8", undefined, true],
+	["1/110/8", undefined, false],
+	["1/61/8", 25, true],
+	["1/60/8", 25, false],
+])(
+	"after a job on the records %s, with 100 rows of %s persons now, holds a study: %s",
+	async (content, persons, isHeld) => {
+		const { trials, others, notes } = trialsWith(() => [], undefined, undefined, persons);
+		others.push(jobWith("earlier", { ownResponse: { accept: true } }));
+		notes.earlier = { rows: 100 };
+		expect(await trials.holds(jobWith("after a note without a digest"))).toBe(false);
 
-	notes.earlier = { rows: 100, rowSums: { rows: 100, sums: [...ROW_SUMS.sums].fill(1, 0, 2 * edited) } };
-	expect(await trials.holds(jobWith("new"))).toBe(isHeld);
-});
+		notes.earlier = { rows: 100, content };
+		expect(await trials.holds(jobWith("new"))).toBe(isHeld);
+	},
+);
 
 const SIX = Array.from({ length: 6 }, () => spec.analyses[0]);
 const studyWith = (analyses: unknown[] = SIX) => ({

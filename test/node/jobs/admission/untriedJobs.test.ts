@@ -1,7 +1,8 @@
 /** A job that is never tried shows nobody that the records have changed. */
 import { expect, it } from "vitest";
 import type { StudyNote } from "#node/jobs/admission/studyNotes.ts";
-import { isTried, StudyTrials } from "#node/jobs/admission/studyTrials.ts";
+import { StudyTrials } from "#node/jobs/admission/studyTrials.ts";
+import { isTried } from "#node/jobs/admission/triedJobs.ts";
 import { mayHaveExactResult } from "#node/jobs/runtime/exactResults.ts";
 import { checkAnyJob, resolveSpecification } from "#src/catalog/specification.ts";
 import { asProposed } from "#src/catalog/techniques.ts";
@@ -13,17 +14,16 @@ const createJob = (jobId: string, agreement: object = { isOpen: true }) =>
 	({ jobId, spec, agreement, self: "us", proposal: { submitter: "them" } }) as Parameters<
 		StudyTrials["holds"]
 	>[0];
-const BEFORE = { rows: 100, sums: Array<number>(256).fill(0) };
-const CORRECTED = { rows: 100, sums: [...BEFORE.sums].fill(1, 0, 2) };
+const [BEFORE, CORRECTED] = ["2/100/7", "2/100/8"];
 const ACCEPTED = { ownResponse: { accept: true }, started: {} };
 
 it("still holds a repeated study after a local training on the corrected records", async () => {
-	const notes: Record<string, StudyNote> = { before: { rows: 100, rowSums: BEFORE } };
+	const notes: Record<string, StudyNote> = { before: { rows: 100, content: BEFORE } };
 	const jobs = [createJob("before", ACCEPTED)];
 	const datasets = {
 		get: (name: string) => ({ name, description, path: "", addedAt: "", trainingRows: 100, heldOutRows: 0 }),
 		source() {},
-		sumRows: async () => CORRECTED,
+		digestContent: async () => CORRECTED,
 		streams: { trial: async () => ({ findings: [], flaggedAnalyses: [], uncompared: [] }) },
 	};
 	const options = {
@@ -48,7 +48,7 @@ it("still holds a repeated study after a local training on the corrected records
 	} as (typeof jobs)[0];
 	expect([isTried(local), mayHaveExactResult(local as never)]).toEqual([false, true]);
 	jobs.push(local);
-	notes.local = { rows: 100, rowSums: CORRECTED, order: 1 };
+	notes.local = { rows: 100, content: CORRECTED, order: 1 };
 
 	expect(await trials.holds(createJob("second")), "the repeated study is held").toBe(true);
 });
