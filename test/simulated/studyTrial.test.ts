@@ -9,11 +9,12 @@ import { TABLES } from "../src/techniques/study/trial/trying.ts";
 const { age, bili, albumin, protime } = TABLES.pbc as Record<string, (number | null)[]>;
 const lines = age!.map((years, row) => {
 	const born = new Date(Date.UTC(1980, 0, 1) - Math.round(365.25 * years!) * 86_400_000);
-	return [born.toISOString().slice(0, 10), bili![row], albumin![row], protime![row] ?? ""].join();
+	return [born.toISOString().slice(0, 10), bili![row], albumin![row], protime![row] ?? "", row].join();
 });
 const description = {
 	name: "patients",
 	identifying: { born: "year" },
+	ignore: ["number"],
 	features: {
 		scale: "unit",
 		columns: {
@@ -27,7 +28,7 @@ const description = {
 const PLAIN = { kind: "glm", formula: "bili ~ albumin" };
 /** The highest bilirubin is that of one patient, who is at the second node. */
 const WITHOUT_ONE = "bili < 28";
-const NEW_PATIENTS = ["1931-02-03,1.3,3.3,10.5", "1941-05-06,2.1,3.6,11.5"];
+const NEW_PATIENTS = ["1931-02-03,1.3,3.3,10.5,500", "1941-05-06,2.1,3.6,11.5,501"];
 const CHANGED = /records differ from those that job .* read, and their number is nearly the same/;
 let fleet: Fleet;
 
@@ -39,7 +40,7 @@ beforeAll(async () => {
 		fleet.nodes.map(async (node, index) => {
 			const path = join(node.directory, "patients.csv");
 			const own = lines.filter((_, row) => (row + shift) % 3 === index);
-			await writeFile(path, ["born,bili,albumin,protime", ...own].join("\n"));
+			await writeFile(path, ["born,bili,albumin,protime,number", ...own].join("\n"));
 			await node.call("data.add", { name: "patients", path, description, stream: index === 1, accept: true });
 		}),
 	);
@@ -151,8 +152,8 @@ it.each<[string, (rows: string[]) => string[], RegExp]>([
 	["without two", (rows) => rows.slice(0, -2), /deliveries differ by only 2 of your records/],
 	["with a corrected value", correct, CHANGED],
 	[
-		"with a corrected value and a new column",
-		(rows) => correct(rows).map((row, at) => `${row},${at || "number"}`),
+		"with a corrected value and new row numbers",
+		(rows) => correct(rows).map((row, at) => row.replace(/\d+$/, `${1000 + at}`)),
 		CHANGED,
 	],
 	["with two others instead of two", (rows) => [...rows.slice(0, -2), ...NEW_PATIENTS], CHANGED],
@@ -165,9 +166,7 @@ it.each<[string, (rows: string[]) => string[], RegExp]>([
 		const register = async (rows: string[]) => {
 			await node.call("data.remove", { name: "patients" });
 			await writeFile(path, rows.join("\n"));
-			const ignore = rows[0]!.endsWith(",number") ? ["number"] : undefined;
-			const schema = { ...description, ignore };
-			await node.call("data.add", { name: "patients", path, description: schema, accept: true });
+			await node.call("data.add", { name: "patients", path, description, accept: true });
 		};
 		await register(change(text.split("\n")));
 
