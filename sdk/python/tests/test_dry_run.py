@@ -1,6 +1,8 @@
 """A dry run works in a process that has used a GPU. Needs PyTorch."""
 
 import os
+import subprocess
+import sys
 import unittest
 from unittest import mock
 
@@ -10,6 +12,18 @@ try:
     import torch
 except ImportError:
     torch = None
+
+COUNT_IMPORTS = """
+import sys, torch
+from althing_node.dry_run import try_apart
+
+def count_imports():
+    before = len(sys.modules)
+    torch.optim.Adam([torch.zeros(1)]).step()
+    return len(sys.modules) - before
+
+print(try_apart(count_imports))
+"""
 
 
 def take_adam_step():
@@ -27,6 +41,10 @@ class TestDryRun(unittest.TestCase):
         with mock.patch("torch.cuda.is_available", return_value=True):
             self.assertAlmostEqual(try_apart(take_adam_step), 0.5, places=5)
             self.assertTrue(torch.cuda.is_available())
+
+    def test_an_optimizer_imports_little_in_the_copy(self):
+        # This process may have made an optimizer already. The first one imports about 800 modules.
+        self.assertLess(int(subprocess.check_output([sys.executable, "-c", COUNT_IMPORTS])), 50)
 
 
 if __name__ == "__main__":

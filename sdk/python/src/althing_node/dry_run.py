@@ -66,6 +66,9 @@ def try_apart(function: Callable[[], T]) -> T:
         AlthingError: if the function raises one.
         DryRunError: if it raises anything else, crashes or hangs.
     """
+    if hasattr(sys.modules.get("torch"), "compile"):
+        # PyTorch 2 imports this for its first optimizer, which would take seconds in every copy.
+        __import__("torch._dynamo")
     with tempfile.TemporaryDirectory() as scratch:
         reading, writing = os.pipe()
         with warnings.catch_warnings():
@@ -196,13 +199,10 @@ class _Overlay:
 
     def _audit(self, event: str, args: tuple[Any, ...]) -> None:
         """Stops what has got past the replaced functions."""
-        is_change = event in ("os.mkdir", "os.remove", "os.rename", "os.rmdir") or (
-            event == "open" and args[2] & _WRITING
-        )
-        paths = self._locate(args[0]) if is_change else None
-        if event in _FORBIDDEN_EVENTS or (
-            paths and not os.path.abspath(os.fsdecode(args[0])).startswith(self._scratch)
-        ):
+        is_writing = event == "open" and args[2] & _WRITING
+        is_change = is_writing or event in ("os.mkdir", "os.remove", "os.rename", "os.rmdir")
+        path = os.path.abspath(os.fsdecode(args[0])) if is_change and self._locate(args[0]) else None
+        if event in _FORBIDDEN_EVENTS or (path and not path.startswith(self._scratch)):
             raise PermissionError(f"{event} is not available in a dry run")
 
     def _locate(self, path: Any) -> tuple[str, str] | None:
