@@ -67,7 +67,8 @@ def run_testnet(command: Sequence[str], kind: str, precision: str) -> Row:
     print(logs, file=sys.stderr)
     row: Row = {"job": kind, "precision": precision}
     if testnet.returncode != 0:
-        return row | {"outcome": f"failed: {events[-1].get('code', 'a check') if events else 'usage'}"}
+        codes = (event["code"] for event in events if event["event"] == "failed")
+        return row | {"outcome": f"failed: {next(codes, 'a check' if events else 'usage')}"}
     seconds = [event["seconds"] for event in events if event["event"] == "round"]
     remarks = [words for words in ("one by one", "not be rechecked") if words in logs]
     return row | {"outcome": ", ".join(["passed", *remarks]), "round s": statistics.median(seconds[1:])}
