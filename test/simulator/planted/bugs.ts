@@ -17,7 +17,7 @@ const OUTAGES: readonly StepKind[] = ["kill", "powerCut", "stop"];
 export const BUGS: Readonly<Record<string, PlantedBug>> = {
 	"forgotten-votes": {
 		edits: [{ file: "protocols/decision/decision.ts", right: "note(state, statement);", wrong: "" }],
-		canShow: (scenario) => hasInOrder(scenario, JOBS, OUTAGES),
+		canShow: (scenario) => hasInOrder(scenario, JOBS, ["pause"], OUTAGES),
 	},
 	"broken-link": {
 		edits: [

@@ -1,5 +1,6 @@
 /** Waits for the moment at which a step begins. */
 import { Budgets } from "#node/budget/budgets.ts";
+import { hasOwnSumVote } from "../checks/observe/traffic.ts";
 import type { SentPacket, Simulation, Site } from "../runtime/index.ts";
 import { currentProcess } from "../runtime/system/process.ts";
 import type { Step } from "./scenario.ts";
@@ -41,6 +42,8 @@ export async function awaitMoment(stage: Stage, step: Step): Promise<void> {
 		await awaitCount("after a send", step.afterSends, RETURN_MS, sends);
 		await awaitCount("after a vote", step.afterVotes, RETURN_MS, votes);
 		await awaitCount("after a charge", step.afterCharges, RETURN_MS, watchCharges(site));
+		const sumVotes = watchPackets((packet) => hasOwnSumVote(site, packet));
+		if (step.afterSumVote) await awaitCount("after a vote on a sum", 1, PATIENCE_MS, sumVotes);
 	}
 	const reveals = watchPackets(
 		(packet) => packet.channel.startsWith("training/") && mentions(packet, /reveal/),

@@ -5,9 +5,14 @@ import { STEP_KINDS } from "./kinds.ts";
 
 export const RARE_STATES = [
 	...STEP_KINDS.map((kind) => `step/${kind}`),
-	...["at a write", "after a send", "after a vote", "after a charge", "at an unmasking"].map(
-		(name) => `moment/${name}`,
-	),
+	...[
+		"at a write",
+		"after a send",
+		"after a vote",
+		"after a vote on a sum",
+		"after a charge",
+		"at an unmasking",
+	].map((name) => `moment/${name}`),
 	...["approval", "disk_full", "members_stopped", "members_unreachable"].map((code) => `remedy/${code}`),
 	...["laterIteration", "fullSession", "lateJoiner", "vectorAfterRestart"].map((name) => `sum/${name}`),
 	...["noSpace", "ioErrors", "lostWrites", "tornWrites"].map((name) => `disk/${name}`),

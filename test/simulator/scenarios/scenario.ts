@@ -35,6 +35,8 @@ export interface Wait {
 	readonly afterSends?: number;
 	readonly afterVotes?: number;
 	readonly afterCharges?: number;
+	/** Then waits until the step's site sends its own vote on a round's sum. */
+	readonly afterSumVote?: boolean;
 	/** Then waits until the first member reveals the secrets that unmask a decided sum. */
 	readonly atUnmasking?: boolean;
 	readonly afterMs?: number;

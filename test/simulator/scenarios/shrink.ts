@@ -9,6 +9,7 @@ const OPTIONAL_KEYS = [
 	"afterSends",
 	"afterVotes",
 	"afterCharges",
+	"afterSumVote",
 	"forMs",
 	"waitsForAll",
 	"isOneWay",

@@ -51,8 +51,9 @@ function crashOften(scenario: Scenario, random: RandomStream): Scenario {
 			steps.push({ ...chooseCrash(site), ...aimCrash(random) });
 			continue;
 		}
-		// The others give up the paused member's iteration, and must remember that when its vote arrives.
-		steps.push({ kind: "pause", site, afterVotes: 1 + random.below(3), forMs: PAUSE_MS });
+		// A sum needs the paused member, so the others skip its iteration. They must remember that when it returns with
+		// a certificate. They restart only shortly before, or they would have time to skip again.
+		steps.push({ kind: "pause", site, afterSumVote: true, forMs: PAUSE_MS });
 		steps.push({ ...chooseCrash((site + 1) % members), afterMs: PAUSE_MS - 10_000 });
 		steps.push(chooseCrash((site + 2) % members));
 	}

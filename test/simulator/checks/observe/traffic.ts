@@ -154,6 +154,15 @@ export class Traffic {
 	}
 }
 
+/** Whether a site sends its own vote on a round's sum in this packet. */
+export function hasOwnSumVote(site: Site, { kind, channel, from, body }: SentPacket): boolean {
+	if (kind !== "message" || from !== site.name || !channel.startsWith("training/")) return false;
+	const outer = decode(body);
+	if (outer.kind !== "sum") return false;
+	const { statements = [] } = (outer.message.decision ?? outer.message).message ?? {};
+	return statements.some(({ by, statement }: Decoded) => by === site.peer && statement.kind === "vote");
+}
+
 function noteStatements(job: JobTraffic, decision: string, message: Decoded): void {
 	for (const { by, statement } of message?.statements ?? [])
 		job.statements
