@@ -1,4 +1,5 @@
 /** Runs before each test file of this folder. */
+import { flushCompileCache } from "node:module";
 import { afterAll } from "vitest";
 import { discardMachines } from "../simulator/runtime/machines.ts";
 import { intercept } from "../simulator/runtime/system/process.ts";
@@ -7,3 +8,5 @@ import { intercept } from "../simulator/runtime/system/process.ts";
 intercept(process, "exit", (simulated, code = 0) => simulated.end(code));
 
 afterAll(discardMachines);
+// Vitest kills its workers, which would otherwise write this cache when they exit.
+afterAll(() => flushCompileCache());

@@ -12,6 +12,10 @@ export const SIMULATOR_FLAGS = [
 	"--initial-old-space-size=512",
 	// Otherwise every 64 MB of short-lived buffers cause a full collection.
 	"--external-memory-accounted-in-global-limit",
+	// The other core has its own simulation, so the collector's threads would only wait for each other.
+	"--single-threaded-gc",
+	// Every node start and command runs the same code again, which would otherwise be compiled again.
+	"--no-flush-bytecode",
 	"--import",
 	join(import.meta.dirname, "prepare.ts"),
 ];

@@ -23,6 +23,9 @@ cat "$SIMULATED_CALL/stdout"
 exit "$code"
 `;
 
+/** One command, whose words have only literal characters and quoted variables. */
+const PLAIN_COMMAND = /^althing(?: (?:[\w%+,./:=@-]|"\$[A-Z_]+")+)*$/;
+
 let lastTurn: Promise<unknown> = Promise.resolve();
 
 /** Shells take turns, so that their commands start in the same order in every run. */
@@ -54,8 +57,34 @@ function startShell(line: string, { env, cwd, onOutput }: ShellOptions, folder: 
 	return { channel, awaitCall };
 }
 
+/** Starting `sh` and the programs of {@link ALTHING_SCRIPT} costs more than most commands do. */
+function runPlainCommand(line: string, options: ShellOptions, launchCommand: typeof launch): Launched {
+	const { cwd = process.cwd(), onOutput } = options;
+	const defined = Object.entries({ ...options.env, PWD: cwd }).filter(([, value]) => value !== undefined);
+	const env = Object.fromEntries(defined) as Record<string, string>;
+	const [, ...args] = line
+		.split(" ")
+		.map((word) => word.replaceAll(/"\$(\w+)"/g, (_, name) => env[name] ?? ""));
+
+	const output = { stdout: "", stderr: "" };
+	const command = launchCommand(args, {
+		env,
+		cwd,
+		onOutput(stream, text) {
+			output[stream] += text;
+		},
+	});
+	const ended = command.ended.then(({ code }) => {
+		onOutput("stdout", output.stderr + output.stdout);
+		return { code: code ?? 128, signal: null };
+	});
+	return { ended, signal: command.signal };
+}
+
 /** A signal reaches the line's running command. Its failure then ends the line. */
 export function runShell(line: string, options: ShellOptions, launchCommand: typeof launch): Launched {
+	if (PLAIN_COMMAND.test(line)) return runPlainCommand(line, options, launchCommand);
+
 	const folder = mkdtempSync(join(tmpdir(), "althing-call-"));
 	let command: Launched | undefined;
 	let lastSignal: NodeJS.Signals | undefined;

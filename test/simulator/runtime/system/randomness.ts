@@ -1,7 +1,7 @@
 /** Seeded randomness for everything that runs in a scenario. */
 import crypto from "node:crypto";
 import Module from "node:module";
-import { intercept, runOutside } from "./process.ts";
+import { currentProcess, intercept, runOutside } from "./process.ts";
 
 const BLOCK_BYTES = 4096;
 
@@ -67,8 +67,16 @@ export function simulateRandomness(): void {
 export function keepHooksOutside(): void {
 	const { registerHooks } = Module;
 	Module.registerHooks = ({ resolve, ...hooks }) =>
-		registerHooks({
-			...hooks,
-			...(resolve && { resolve: (...given) => runOutside(() => resolve(...given)) }),
-		});
+		registerHooks({ ...hooks, ...(resolve && { resolve: resolveOnce(resolve) }) });
+}
+
+/** The hook also sends a message to Vitest's main process, and nodes repeat an `import()` for most tasks. */
+function resolveOnce(resolve: Module.ResolveHookSync): Module.ResolveHookSync {
+	const known = new Map<string, Module.ResolveFnOutput>();
+	return (specifier, context, next) => {
+		const ask = () => runOutside(() => resolve(specifier, context, next));
+		if (currentProcess() === undefined) return ask();
+		const key = `${specifier} ${context.parentURL} ${context.conditions}`;
+		return { ...known.getOrInsertComputed(key, ask), shortCircuit: true };
+	};
 }
