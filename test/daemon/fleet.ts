@@ -25,7 +25,7 @@ import { WEAK_PASSPHRASE_COST_FOR_TESTS } from "../../crypto/primitives/passphra
 import type { NodeEvent } from "../../node/api/call.ts";
 import { JOB_ROUND_EVENT, JOB_STAGE_EVENT } from "../../node/api/eventTypes.ts";
 import type { FederationView } from "../../node/api/federation/membership.ts";
-import type { JobDetail } from "../../node/api/jobs/jobs.ts";
+import type { JobDetail, JobState } from "../../node/api/jobs/jobs.ts";
 import { addDataset } from "../../node/cli/data/addDataset.ts";
 import { INITIAL_TECHNIQUES, UNWRITTEN_TECHNIQUES } from "../../node/config/techniques.ts";
 import { loadCatalogDataset } from "../../node/data/catalogRecords.ts";
@@ -46,6 +46,7 @@ const DEADLINE_MS = 60_000;
 /** Calls keep to this pace, and leave the rest of the token's rate limit to commands. Simulated rounds outrun that limit. */
 const CALL_INTERVAL_MS = 1250 / defaultLimits.rate.perSecond;
 const CALL_BURST = 0.7 * defaultLimits.rate.burst;
+const ROUND_EVENTS: readonly string[] = [JOB_STAGE_EVENT, JOB_ROUND_EVENT, "job.coordinator"];
 
 type Json = Record<string, unknown>;
 type LogLine = Json & { msg?: string };
@@ -357,8 +358,12 @@ export class FleetNode {
 	}
 
 	/** Does not look at each step of a round, which would add a third to the node's work. */
+	untilState(job: string, states: readonly JobState[], limitMs = DEADLINE_MS): Promise<JobDetail> {
+		return this.untilJob(job, ({ state }) => states.includes(state), this.#wakeOnChange, limitMs);
+	}
+
 	untilCompleted(job: string, limitMs = DEADLINE_MS): Promise<JobDetail> {
-		return this.untilJob(job, ({ state }) => state === "completed", this.#wakeOnChange, limitMs);
+		return this.untilState(job, ["completed"], limitMs);
 	}
 
 	untilFederation(what: string, wanted: (view: FederationView) => boolean): Promise<FederationView> {
@@ -410,7 +415,7 @@ export class FleetNode {
 
 	#notify({ type }: NodeEvent): void {
 		for (const wake of this.#wake) wake();
-		if (type !== JOB_STAGE_EVENT && type !== JOB_ROUND_EVENT) for (const wake of this.#wakeOnChange) wake();
+		if (!ROUND_EVENTS.includes(type)) for (const wake of this.#wakeOnChange) wake();
 	}
 }
 

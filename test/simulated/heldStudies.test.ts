@@ -233,7 +233,7 @@ it("gives the whole result under the study's id once the officer approves, as on
 	);
 	await clinic.call("job.approve", { job });
 
-	const { answer, held, presentation } = await author.untilJob(job, ({ state }) => state === "completed");
+	const { answer, held, presentation } = await author.untilCompleted(job);
 	expect(answer).toMatchObject({ analyses: (partialAnswer!.analyses as object[]).with(1, { records: 395 }) });
 	expect(held).toBeUndefined();
 	expect(presentation?.result).toMatchObject({
@@ -258,7 +258,7 @@ it("runs what one officer approves after another has declined an analysis, and c
 
 	await rejected(author, job);
 	const last = (await author.call("job.status", { job })).held!.part!;
-	await author.untilJob(last, ({ state }) => state === "completed");
+	await author.untilCompleted(last);
 	expect(await author.call("job.show", { job })).toMatchObject({
 		held: { analyses: [1], message: expect.stringContaining("Analysis 2 will not run") },
 		partialAnswer: {
@@ -276,9 +276,7 @@ it("ends a study before its first sum if a database has changed since its part",
 	rowsOfRegistry[50]![1] = "1";
 	await clinic.call("job.approve", { job });
 
-	expect(
-		await author.untilJob(job, ({ state }) => state === "aborted" || state === "completed"),
-	).toMatchObject({
+	expect(await author.untilState(job, ["aborted", "completed"])).toMatchObject({
 		reason: expect.stringContaining("the database has changed"),
 		history: [],
 	});

@@ -29,7 +29,7 @@ it("trains a scheduled model, and remembers it after a crash", async () => {
 	expect(await add("6")).toMatchObject({ code: 6, stderr: expect.stringContaining("epsilon to 0.5,") });
 	expect(await add("12")).toMatchObject({ code: 0, stdout: expect.stringContaining("epsilon 1 of 12") });
 	const { runs } = await node.call("schedule.show", { name: "digits" });
-	await node.untilJob(runs[0]!.job!, ({ state }) => state === "completed");
+	await node.untilCompleted(runs[0]!.job!);
 	await node.kill();
 	await node.start();
 	expect((await schedule("ls")).stdout).toMatch(/digits +month .* 1 of 12 +completed/);

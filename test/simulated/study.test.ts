@@ -43,9 +43,8 @@ async function submit(changes: object): Promise<string> {
 
 /** Returns the answer, which must be the same at every node, and come from sums over all of them. */
 async function answerOf(id: string): Promise<StudyAnswer> {
-	const ended = ["completed", "failed", "rejected"];
 	const jobs = await Promise.all(
-		fleet.nodes.map((node) => node.untilJob(id, ({ state }) => ended.includes(state))),
+		fleet.nodes.map((node) => node.untilState(id, ["completed", "failed", "rejected"])),
 	);
 	for (const { state, reason, answer, history, round, rounds } of jobs) {
 		expect(reason ?? state).toBe("completed");

@@ -5,6 +5,7 @@ import { afterAll, beforeAll, expect, it } from "vitest";
 import { datasetSchemaShape } from "../../src/data/schema.ts";
 import { Fleet, type FleetNode } from "../daemon/fleet.ts";
 import { runCli } from "../node/cli/cli.ts";
+import { shortenTrainings } from "./shortTrainings.ts";
 
 const SCHEMA = datasetSchemaShape.parse({
 	name: "killed",
@@ -15,6 +16,7 @@ const SCHEMA = datasetSchemaShape.parse({
 let fleet: Fleet;
 let node: FleetNode;
 
+shortenTrainings();
 beforeAll(async () => {
 	const policy = { maximumDelta: 1e-6, maximumParameters: 500 };
 	fleet = await Fleet.start(1, () => ({ budgets: { epsilon: 8, delta: 1e-5 }, policy }));

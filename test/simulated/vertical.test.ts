@@ -99,11 +99,7 @@ describe("vertical learning among nodes", () => {
 		await away.kill();
 		await untilMissed(away, fleet.node(0), id);
 		await away.start();
-		const done = await Promise.all(
-			fleet.nodes.map((node) =>
-				node.untilJob(id, ({ state }) => state === "completed" || state === "failed"),
-			),
-		);
+		const done = await Promise.all(fleet.nodes.map((node) => node.untilState(id, ["completed", "failed"])));
 		expect(done.map(({ state, reason }) => ({ state, reason }))).toEqual(
 			Array(3).fill({ state: "completed", reason: undefined }),
 		);
@@ -173,8 +169,7 @@ describe("vertical learning among nodes", () => {
 		await away.kill();
 		await untilMissed(away, fleet.node(0), id);
 		await away.start();
-		const over = ({ state }: { state: string }) => state === "completed" || state === "failed";
-		const done = await Promise.all(fleet.nodes.map((node) => node.untilJob(id, over)));
+		const done = await Promise.all(fleet.nodes.map((node) => node.untilState(id, ["completed", "failed"])));
 		expect(done.map(({ state, reason }) => ({ state, reason }))).toEqual(
 			Array(3).fill({ state: "completed", reason: undefined }),
 		);
@@ -228,11 +223,7 @@ describe("vertical trees among nodes", () => {
 		await holder.untilJob(id, ({ round }) => (round ?? 0) >= 1);
 		await holder.kill();
 		await holder.start();
-		const done = await Promise.all(
-			fleet.nodes.map((node) =>
-				node.untilJob(id, ({ state }) => state === "completed" || state === "failed"),
-			),
-		);
+		const done = await Promise.all(fleet.nodes.map((node) => node.untilState(id, ["completed", "failed"])));
 		model = done[0]!.answer as unknown as VerticalTreesModel;
 		expect(pageText(done[0]!)).toMatch(/^Part,Schema,Trees\n1,columns-\d,8$/m);
 		expect(pageText(done[0]!)).toContain("Absent organizations,0");
