@@ -58,12 +58,12 @@ export const ALWAYS = {
 	tests: [
 		"journeys/**",
 		"generated/!(sweep)",
-		"daemon/{neighboringFiles,replayDefaults}",
+		"daemon/replayDefaults",
 		// Budgets, erasure and admission.
 		"limits/**",
 		"src/privacy/budget/**",
 		"src/techniques/training/evaluation/evaluationBudget",
-		"node/cli/{budget*,train/registered,train/trainingJob}",
+		"node/cli/train/{registered,trainingJob}",
 		"node/{budget,compliance,backup,inbox,recovery,schedules}/**",
 		"node/analysis/{privacy/**,queries/**,trainAccounts}",
 		"node/data/{deliveries/*,measuring/measuring,offers,overlap/*,sameTable}",

@@ -34,7 +34,7 @@ describe("placement", () => {
 		[UNIT_FILE, ["slow", "core"], "core"],
 		[UNIT_FILE, ["python"], "python"],
 		["test/limits/ledger.test.ts", ["slow"], "core"],
-		["test/daemon/neighboringFiles.test.ts", [], "extended"],
+		["test/daemon/replayDefaults.test.ts", [], "extended"],
 		["test/simulated/policy.test.ts", [], "simulated"],
 		["test/protocols/training/coordinator.test.ts", [], "supplement"],
 		["test/protocols/training/coordinator.test.ts", ["slow"], "protocols"],

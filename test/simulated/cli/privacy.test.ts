@@ -4,13 +4,14 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { exitCodes } from "#node/cli/common/exitCodes.ts";
-import { type Harness, startHarness } from "../rpc/harness.ts";
-import { runCli } from "./cli.ts";
+import { runCli } from "#test/node/cli/cli.ts";
+import type { Harness } from "#test/node/rpc/harness.ts";
+import { startSimulatedHarness } from "./harness.ts";
 
 let harness: Harness;
 let files: string;
 beforeAll(async () => {
-	harness = await startHarness();
+	harness = await startSimulatedHarness();
 	files = await mkdtemp(join(tmpdir(), "althing-cli-"));
 });
 afterAll(async () => {
@@ -69,7 +70,7 @@ describe("althing privacy plan", () => {
 });
 
 describe("althing privacy cost, forecast and optimize", () => {
-	it("print what the node answers", { tags: "slow" }, async () => {
+	it("print what the node answers", async () => {
 		const cost = await here("cost", "digits", "--rounds", "50", "--noise", "2", "--sampling", "0.1");
 		expect(cost.stdout).toMatch(
 			/epsilon now: +1\nafter 50 rounds: +2\ncost: +1\nat delta: +0.000001\nfits: +yes\nrounds that fit: +100/,
@@ -86,13 +87,13 @@ describe("althing privacy cost, forecast and optimize", () => {
 });
 
 describe("althing privacy audit", () => {
-	it("ends with 0 where nothing was found, and says that this is no proof", { tags: "slow" }, async () => {
+	it("ends with 0 where nothing was found, and says that this is no proof", async () => {
 		const { code, stdout } = await here("audit", "--data", "digits", "--job", await jobFile(8));
 		expect(code).toBe(exitCodes.ok);
 		expect(stdout).toContain("No violation found. This does not prove privacy");
 	});
 
-	it("says what it could have shown, and when that is too little", { tags: "slow" }, async () => {
+	it("says what it could have shown, and when that is too little", async () => {
 		const asked = ["audit", "--job", await jobFile(8), "--canaries", "50"];
 		const { stdout } = await here(...asked);
 		expect(stdout).toMatch(
@@ -103,7 +104,7 @@ describe("althing privacy audit", () => {
 		expect(JSON.parse((await here(...asked, "--json")).stdout)).toMatchObject({ inconclusive: true });
 	});
 
-	it("takes a job's settings and dataset from its id or name", { tags: "slow" }, async () => {
+	it("takes a job's settings and dataset from its id or name", async () => {
 		const spec = { data: { set: "digits" }, privacy: { epsilon: 7 } };
 		harness.fakes.job = { ...harness.fakes.job, spec };
 		expect((await here("audit", "job-0001")).stdout).toMatch(/claimed epsilon: +7 /);
@@ -116,7 +117,7 @@ describe("althing privacy audit", () => {
 			expect((await here("audit", ...given)).stderr).toContain("Give either a job's id or --job FILE");
 	});
 
-	it("ends with 1 on a violation, loudly", { tags: "slow" }, async () => {
+	it("ends with 1 on a violation, loudly", async () => {
 		const asked = ["audit", "--data", "digits", "--job", await jobFile(1)];
 		const { code, stdout, stderr } = await here(...asked);
 		expect(code).toBe(exitCodes.failed);

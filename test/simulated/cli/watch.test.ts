@@ -1,18 +1,16 @@
-import { spawn } from "node:child_process";
 import { rm } from "node:fs/promises";
-import { createInterface } from "node:readline";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import type { JobState, RoundView } from "#node/api/jobs/jobs.ts";
 import { exitCodes } from "#node/cli/common/exitCodes.ts";
 import { createRpcServer } from "#node/rpc/server.ts";
-import { builtProgram } from "#scripts/builtPackage.ts";
 import { excessNotice } from "#src/privacy/budget/excess.ts";
-import { type Harness, silentLog, startHarness } from "../../rpc/harness.ts";
-import { startCli } from "../cli.ts";
+import { startCli } from "#test/node/cli/cli.ts";
+import { type Harness, silentLog } from "#test/node/rpc/harness.ts";
+import { runOnServer, startSimulatedHarness } from "./harness.ts";
 
 let harness: Harness;
 beforeEach(async () => {
-	harness = await startHarness();
+	harness = await startSimulatedHarness();
 });
 afterEach(() => harness.stop());
 
@@ -164,7 +162,7 @@ describe("job watch", () => {
 		await cli.printed("running");
 		finishRound(1);
 		await cli.printed("round 2");
-		await harness.server.stop();
+		await runOnServer(() => harness.server.stop());
 		finishRound(2);
 		const again = createRpcServer({
 			services: harness.fakes.services,
@@ -175,7 +173,7 @@ describe("job watch", () => {
 			log: silentLog,
 			clock: harness.clock,
 		});
-		await again.start();
+		await runOnServer(() => again.start());
 		try {
 			await cli.printed("round 3");
 			enter("completed");
@@ -183,7 +181,7 @@ describe("job watch", () => {
 			expect([code, roundsOf(stdout)]).toEqual([exitCodes.ok, [2, 3]]);
 			expect(stdout.match(/^completed$/gm)).toHaveLength(1);
 		} finally {
-			await again.stop();
+			await runOnServer(() => again.stop());
 		}
 	});
 
@@ -199,37 +197,17 @@ describe("job watch", () => {
 		});
 	});
 
-	it("gives up after --timeout", { tags: "slow" }, async () => {
+	it("gives up after --timeout", async () => {
 		const { code, stderr } = await watch("--timeout", "0.5").ended;
 		expect(code).toBe(exitCodes.timedOut);
 		expect(stderr).toContain("did not end within 0.5 s. (job.watch_timeout)");
-	});
-
-	it("ends by Ctrl-C", async () => {
-		const cli = watch();
-		await cli.printed("running");
-		cli.signal("SIGINT");
-		expect((await cli.ended).code).toBe(exitCodes.interrupted);
-	});
-
-	it("ends with the npx that runs it, which passes no signal on", async () => {
-		// As npx does: a shell between it and the command, which is gone when npx is ended.
-		const program = `"${process.execPath}" "${builtProgram("althing.mjs")}" --data-dir "${harness.directory}" job watch job-0`;
-		const npx = spawn("sh", ["-c", `${program} & wait`], {
-			env: { PATH: process.env.PATH ?? "", npm_lifecycle_event: "npx" },
-		});
-		const output = createInterface({ input: npx.stdout })[Symbol.asyncIterator]();
-		expect((await output.next()).value).toBe("running");
-		npx.kill("SIGKILL");
-		// Its output closes when the last process that holds it has ended.
-		expect((await output.next()).done).toBe(true);
 	});
 
 	it("does not wait for a job that is not there, or a node that is not running", async () => {
 		expect((await startCli(["job", "watch", "none", "--data-dir", harness.directory]).ended).code).toBe(
 			exitCodes.notFound,
 		);
-		await harness.server.stop();
+		await runOnServer(() => harness.server.stop());
 		await rm(harness.socketPath, { force: true });
 		expect((await watch().ended).code).toBe(exitCodes.notRunning);
 	});

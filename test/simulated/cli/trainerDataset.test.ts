@@ -1,9 +1,10 @@
 import { expect, it, onTestFinished, vi } from "vitest";
-import { startHarness } from "../../rpc/harness.ts";
-import { startCli } from "../cli.ts";
+
+import { startCli } from "#test/node/cli/cli.ts";
+import { startSimulatedHarness } from "./harness.ts";
 
 it("says why a trainer's dataset has no columns", async () => {
-	const harness = await startHarness();
+	const harness = await startSimulatedHarness();
 	onTestFinished(() => harness.stop());
 	const { data } = harness.fakes.services;
 	const digits = await data.show({ name: "digits" }, { caller: { role: "admin" } } as never);

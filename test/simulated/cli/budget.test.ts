@@ -1,12 +1,13 @@
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import type { Budget } from "#node/api/data/budget.ts";
 import { exitCodes } from "#node/cli/common/exitCodes.ts";
-import { type Harness, startHarness } from "../rpc/harness.ts";
-import { runCli } from "./cli.ts";
+import { runCli } from "#test/node/cli/cli.ts";
+import type { Harness } from "#test/node/rpc/harness.ts";
+import { startSimulatedHarness } from "./harness.ts";
 
 let harness: Harness;
 beforeAll(async () => {
-	harness = await startHarness();
+	harness = await startSimulatedHarness();
 });
 afterAll(() => harness.stop());
 const here = (...args: string[]) => runCli(["budget", ...args, "--data-dir", harness.directory]);
@@ -116,7 +117,7 @@ describe("althing budget", () => {
 			{ account: "digits", analyst: "ann", epsilon: 1 },
 		],
 		[["limit", "digits", "--analyst", "ann"], { account: "digits", analyst: "ann" }],
-	] as [string[], object][])("%j asks for exactly that", { tags: "slow" }, async (args, params) => {
+	] as [string[], object][])("%j asks for exactly that", async (args, params) => {
 		const { code, stderr } = await here(...args);
 		expect([code, stderr]).toEqual([exitCodes.ok, ""]);
 		expect(lastCall()).toMatchObject({ method: `budget.${args[0]}`, params });

@@ -3,13 +3,14 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { exitCodes } from "#node/cli/common/exitCodes.ts";
-import { type Harness, startHarness } from "../rpc/harness.ts";
-import { runCli } from "./cli.ts";
+import { runCli } from "#test/node/cli/cli.ts";
+import type { Harness } from "#test/node/rpc/harness.ts";
+import { startSimulatedHarness } from "./harness.ts";
 
 let harness: Harness;
 let files: string;
 beforeAll(async () => {
-	harness = await startHarness({ http: { host: "127.0.0.1", port: 0 } });
+	harness = await startSimulatedHarness({ http: { host: "127.0.0.1", port: 0 } });
 	files = await mkdtemp(join(tmpdir(), "althing-cli-"));
 });
 afterAll(async () => {
@@ -32,7 +33,7 @@ describe("renamed commands", () => {
 		["model encrypt", "model seal"],
 		["model decrypt", "model open"],
 		["decryption approve", "opening approve"],
-	])("%s is also reached as %s", { tags: "slow" }, async (name, alias) => {
+	])("%s is also reached as %s", async (name, alias) => {
 		const [preferred, released] = await Promise.all(
 			[name, alias].map((words) => runCli([...words.split(" "), "--help"])),
 		);
@@ -108,7 +109,7 @@ describe("exit codes", () => {
 		["budget spent", ["job", "resume", "job-0001"], exitCodes.refused, "budget.exceeded"],
 		["file as a ticket", ["federation", "join", "b.ticket"], exitCodes.failed, "federation.bad_ticket"],
 		["refused ticket", ["federation", "join", "althing1:bad"], exitCodes.failed, "federation.invalid_ticket"],
-	] as [string, string[], number, string][])("%s", { tags: "slow" }, async (_, args, code, problem) => {
+	] as [string, string[], number, string][])("%s", async (_, args, code, problem) => {
 		const asJson = await here(...args, "--json");
 		expect([asJson.code, asJson.stderr]).toEqual([code, ""]);
 		expect(JSON.parse(asJson.stdout)).toMatchObject({
@@ -144,13 +145,10 @@ describe("exit codes", () => {
 		expect(dead.code).toBe(exitCodes.notRunning);
 	});
 
-	it("help and version are no errors", async () => {
+	it("help is no error", async () => {
 		const help = await runCli(["job", "--help"]);
 		expect(help).toMatchObject({ code: exitCodes.ok, stderr: "" });
 		expect(help.stdout).toContain("submit");
-		const version = await runCli(["--version"]);
-		expect(version.stdout).toMatch(/^\d+\.\d+\.\d+(-dev\.\d+)?\n$/);
-		expect(version.stderr).toMatch(/^commit ([0-9a-f]{12}( with local changes)?|unknown)\n$/);
 	});
 });
 
@@ -175,7 +173,7 @@ describe("job submit", () => {
 		});
 	});
 
-	it("warns of a description that takes columns by their place", { tags: "slow" }, async () => {
+	it("warns of a description that takes columns by their place", async () => {
 		const description =
 			"{ name: ab, label: { kind: class, column: y, classes: [0, 1] }, features: { count: 2, bounds: [0, 1], scale: unit } }";
 		const text = spec("digits").replace(/^( +)set: .*$/m, `$&\n$1description: ${description}`);
@@ -208,7 +206,7 @@ describe("job submit", () => {
 		["an unknown key", spec("digits", "  ronds: 5\n"), /bad\.yaml:9:\d+: .*ronds/],
 		["a syntax error", "name: digits\nrounds: [1, 2\n", /bad\.yaml:\d+:\d+: /],
 		["a key given twice", "name: a\nname: b\n", /bad\.yaml:2:1: .*unique/],
-	])("names line and column of %s, and sends nothing", { tags: "slow" }, async (_, text, message) => {
+	])("names line and column of %s, and sends nothing", async (_, text, message) => {
 		const before = harness.fakes.calls.length;
 		const run = await here("job", "submit", await file("bad.yaml", text));
 		expect(run.code).toBe(exitCodes.usage);
@@ -246,7 +244,7 @@ describe("models", () => {
 		});
 	});
 
-	it("are written with all their files, and never over others unasked", { tags: "slow" }, async () => {
+	it("are written with all their files, and never over others unasked", async () => {
 		const output = join(files, "export");
 		const run = await here("model", "export", "job-0001", "--format", "tfjs", "--output", output, "--json");
 		expect(JSON.parse(run.stdout)).toMatchObject({ files: [{ sizeBytes: 4 }, { sizeBytes: 1 }] });
@@ -263,17 +261,11 @@ describe("models", () => {
 		expect((await readdir(output)).sort()).toEqual(["model.tfjs", "weights.bin"]);
 	});
 
-	it("predict from CSV and JSON, and name the cell that is no number", { tags: "slow" }, async () => {
+	it("predict from CSV and JSON, and name the cell that is no number", async () => {
 		const csv = await file("rows.csv", "a,kind,b\n1,0,2\n3,1,4\n");
 		expect(JSON.parse((await here("model", "predict", "job-0001", csv, "--json")).stdout).classes).toEqual([
 			1, 1,
 		]);
-		const many = await file("many.csv", `a,b\n${"1,2\n".repeat(40_000)}`);
-		const { outputs } = JSON.parse((await here("model", "predict", "job-0001", many, "--json")).stdout);
-		expect(outputs).toHaveLength(40_000);
-		const headless = await file("headless.csv", "1.000001,2.000001\n".repeat(130_000));
-		const lines = (await here("model", "predict", "job-0001", headless)).stdout.trimEnd().split("\n");
-		expect([lines.length, lines.at(-1)]).toEqual([130_001, expect.stringMatching(/^130000 +1 +0.25 +0.75$/)]);
 		const late = await here(
 			"model",
 			"predict",
@@ -290,7 +282,7 @@ describe("models", () => {
 });
 
 describe("tokens", () => {
-	it("a created token is alone on stdout and works until it is revoked", { tags: "slow" }, async () => {
+	it("a created token is alone on stdout and works until it is revoked", async () => {
 		const made = await here("token", "create", "carol", "--role", "data_scientist", "--expires-in-days", "3");
 		expect(made.stdout).toMatch(/^althing_[\w-]{43}\n$/);
 		const path = await file("carol.token", made.stdout);

@@ -5,8 +5,9 @@ import { isDeepStrictEqual } from "node:util";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import type { Session } from "../../node/cli/common/session.ts";
 import { train } from "../../node/cli/train/train.ts";
+import { Fleet, type FleetNode } from "../daemon/fleet.ts";
+import { runOn } from "../machines.ts";
 import { buildTable, ODD_CELLS, writeRecord } from "../node/training/neighbors.ts";
-import { Fleet, type FleetNode } from "./fleet.ts";
 
 /** The fewest that an additive model takes. */
 const ROUNDS = 50;
@@ -49,8 +50,9 @@ async function observe(name: string, proposersTable: string, membersTable: strin
 	const session = { out: { note() {}, alwaysNote() {}, json: true } } as unknown as Session;
 	const output = { format: "onnx", output: join(proposer.directory, name), force: true } as const;
 	const options = { ...output, name, label: "ill", epsilon: EPSILON, rounds: ROUNDS, federation: true };
+	const path = await writeTable(proposer, name, proposersTable);
 	const [trained, request] = await Promise.all([
-		train(session, proposer.client, await writeTable(proposer, name, proposersTable), options),
+		runOn(proposer.directory, () => train(session, proposer.client, path, options)),
 		approve(member, name, await writeTable(member, name, membersTable)),
 	]);
 	expect(trained.auc).toBeGreaterThan(0.8);
