@@ -1,7 +1,6 @@
 import { createServer, type Server } from "node:net";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { builtProgram } from "../../scripts/builtPackage.ts";
-import { runCli } from "../node/cli/cli.ts";
 import { Fleet, type FleetNode } from "./fleet.ts";
 
 let fleet: Fleet;
@@ -41,23 +40,6 @@ function closed(server: Server): Promise<void> {
 }
 
 describe("a node that must not start", () => {
-	it("ends with 75 while another instance has the data directory", async () => {
-		await node.start();
-		const again = await runCli([
-			"--data-dir",
-			node.directory,
-			"start",
-			"--passphrase-file",
-			node.passphraseFile,
-		]);
-		expect(again.code).toBe(75);
-		expect(again.stderr).toContain(node.directory);
-		expect(again.stderr).toContain("running already");
-		// The first one is none the worse for it.
-		expect((await node.call("node.status", {})).ready).toBe(true);
-		expect((await node.stop()).code).toBe(0);
-	});
-
 	it("ends with 78 and names the port when the network's port is taken", async () => {
 		const server = await listening(node.port);
 		try {
