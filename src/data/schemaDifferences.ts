@@ -11,10 +11,13 @@ export interface SchemaDifference {
 
 /** Whether two JSON values are equal, whatever the order of their keys and the Unicode form of their letters. */
 export function isSameValue(one: unknown, other: unknown): boolean {
-	return JSON.stringify(one) === JSON.stringify(other) || equalBytes(comparable(one), comparable(other));
+	return (
+		JSON.stringify(one) === JSON.stringify(other) ||
+		equalBytes(encodeComparably(one), encodeComparably(other))
+	);
 }
 
-function comparable(value: unknown): Uint8Array {
+export function encodeComparably(value: unknown): Uint8Array {
 	return encodeCanonical(JSON.parse(JSON.stringify(value ?? null), normalized));
 }
 

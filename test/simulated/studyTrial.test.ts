@@ -29,7 +29,7 @@ const PLAIN = { kind: "glm", formula: "bili ~ albumin" };
 /** The highest bilirubin is that of one patient, who is at the second node. */
 const WITHOUT_ONE = "bili < 28";
 const NEW_PATIENTS = ["1931-02-03,1.3,3.3,10.5,500", "1941-05-06,2.1,3.6,11.5,501"];
-const CHANGED = /records differ from those that job .* read, and their number is nearly the same/;
+const CHANGED = /records differ from those that job .* read. If only a few/;
 let fleet: Fleet;
 
 beforeAll(async () => {

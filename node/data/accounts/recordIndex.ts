@@ -1,6 +1,8 @@
 /** Finds the datasets, current or removed, whose records, persons or images a new one overlaps. */
 
+import { hash } from "node:crypto";
 import { AlthingError, hasCode } from "#crypto/error.ts";
+import { encodeComparably } from "#src/data/schemaDifferences.ts";
 import { oneAtATime } from "../../api/oneAtATime.ts";
 import type { Store } from "../../store/index.ts";
 import { listIdColumns } from "../describing/repeatedIds.ts";
@@ -305,10 +307,15 @@ export class RecordIndex {
 		return sketches;
 	}
 
-	/** Returns a dataset's `content`. A database is read again, because it changes without notice. */
+	/** Returns a dataset's `content`, followed by a digest of how its cells are read, which can correct a value too. */
 	async digestContent(dataset: RegisteredDataset): Promise<string | undefined> {
-		if (locationOf(dataset)?.kind !== "postgres") return dataset.content;
-		return ((await this.#readAgain(dataset)) ?? dataset).content;
+		// A database changes without notice.
+		const now = locationOf(dataset)?.kind === "postgres" ? await this.#readAgain(dataset) : undefined;
+		const { content } = now ?? dataset;
+		const { features, label } = dataset.description;
+		const mappings = dataset.deliveries?.map(({ location }) => location.mapping) ?? [mappingOf(dataset)];
+		const digests = [features, label, ...mappings].map((one) => hash("sha256", encodeComparably(one)));
+		return content && `${content}/${hash("sha256", [...new Set(digests)].join())}`;
 	}
 
 	/** See {@link SketchStore.list}. */

@@ -105,7 +105,7 @@ function requireSameColumns(dataset: RegisteredDataset, surveyed: Surveyed): voi
 	if (isSame) return;
 	throw new AlthingError(
 		"data.wrong_columns",
-		`The delivery does not have the columns of dataset ${dataset.name}. Ignored columns and partition columns must also match. Export the delivery in the same way as the earlier files.`,
+		`The delivery does not have the columns of dataset ${dataset.name}. Ignored columns and partition columns must also match. Export the delivery in the same way as the earlier files. To change the columns, run \`althing data rm ${dataset.name}\` and add all records again, which keeps their budget.`,
 		{ name: dataset.name },
 	);
 }

@@ -3,6 +3,7 @@ import { traitsOf } from "#src/catalog/techniques.ts";
 import { DEFAULT_SMALLEST_CELL } from "#src/jobs/traits.ts";
 import { nameJob } from "#src/techniques/study/contract/trialNames.ts";
 import { isDivisible } from "#src/techniques/study/held/studyPart.ts";
+import { isExactStudy } from "#src/techniques/study/trial/question.ts";
 import type { RegisteredDataset } from "../../data/datasets.ts";
 import { pinnedIfPresent, rowsOf } from "./deliveries.ts";
 import { columnsNeeded } from "./readColumns.ts";
@@ -23,10 +24,9 @@ export async function describeChange(
 		await Array.fromAsync(store.audit.entries({ types: ["backup.job_missed"] }), ({ job }) => job),
 	);
 	const isAccepted = isChangeAccepted(job, others, now, notes);
-	const smallestCell = traitsOf(job.spec).smallestCell ?? DEFAULT_SMALLEST_CELL;
 	return others
 		.filter(({ jobId }) => !isAccepted || missed.has(jobId))
-		.flatMap((other) => compareRecords(other, now, smallestCell, missed.has(other.jobId), known))
+		.flatMap((other) => compareRecords(job, other, now, missed.has(other.jobId), known))
 		.slice(0, 1);
 }
 
@@ -55,9 +55,9 @@ function isChangeAccepted(
  * numbers change every row and can hide a correction, so any change counts unless the size changes by many rows too.
  */
 function compareRecords(
+	job: Job,
 	other: Job,
 	now: RegisteredDataset,
-	smallestCell: number,
 	isMissed: boolean,
 	{ datasets, notes }: TriedRecords,
 ): string[] {
@@ -71,6 +71,7 @@ function compareRecords(
 	const rows = isMissed
 		? countUnreadRows(other, now)
 		: Math.abs(rowsOf(now) - (noted ?? rowsOf(pinnedIfPresent(datasets, other) ?? now)));
+	const smallestCell = traitsOf(job.spec).smallestCell ?? DEFAULT_SMALLEST_CELL;
 	const those = `those that ${nameJob(other.spec.name, other.jobId)} ${isMissed ? "may have read" : "read"}`;
 	if (rows > 0 && rows < smallestCell)
 		return [`Your deliveries differ by only ${rows} of your records from ${those}.`];
@@ -79,10 +80,18 @@ function compareRecords(
 	// A few persons may have many rows.
 	const persons = now.persons ? now.persons.training + now.persons.heldOut : rowsOf(now);
 	const growth = Math.abs(Number(content.split("/")[1]) - Number(now.content.split("/")[1]));
-	if (growth >= (smallestCell * rowsOf(now)) / persons) return [];
+	// A large delivery can add a single record to a cohort, which the gate notices only between two studies.
+	const areUngated = [job, other].every(selectsRows) && !(isExactStudy(job.spec) && isExactStudy(other.spec));
+	if (growth >= (smallestCell * rowsOf(now)) / persons && !areUngated) return [];
 	return [
-		`Your records differ from ${those}, and their number is nearly the same. If only a few were edited, added or removed, subtracting the results can reveal them. Your approval also covers later jobs that read the same columns.`,
+		`Your records differ from ${those}. If only a few of the analyzed ones were edited, added or removed, subtracting the results can reveal them. Your approval also covers later jobs that read the same columns.`,
 	];
+}
+
+function selectsRows({ spec }: Job): boolean {
+	if (spec.data.description.derivation?.where !== undefined) return true;
+	if (isExactStudy(spec)) return spec.analyses.some(({ where }) => where !== undefined);
+	return Boolean(traitsOf(spec).conditions?.length);
 }
 
 /**

@@ -12,7 +12,7 @@ const noteSchema = z.strictObject({
 	order: z.int().optional(),
 	/** The number of records in the job's deliveries, which may be removed or replaced later. */
 	rows: z.int().optional(),
-	/** The digest of those records, `COLUMNS/ROWS/SUM`. It never leaves the node. */
+	/** The digest of those records and of how they are read, `COLUMNS/ROWS/SUM/READING`. It never leaves the node. */
 	content: z.string().optional(),
 	/** The findings that a person was shown and accepted, and the edition of the dataset that they are about. */
 	review: z.strictObject({ edition: z.string(), findingKeys: z.array(z.string()) }).optional(),

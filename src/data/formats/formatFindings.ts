@@ -34,7 +34,8 @@ const WORDING = {
 		ambiguity:
 			"such as 1,200 or 1.200 in which the separator could be either a thousands separator or a decimal mark",
 		code: "data.ambiguous_numbers",
-		correct: "If the file stores those with a point as numbers, pass --decimal comma. Or correct the cells.",
+		correct:
+			"Correct those cells. If a workbook or JSON file has texts with a comma beside stored numbers, pass --decimal comma instead.",
 		remedy:
 			"State the decimal mark with --decimal point or --decimal comma (--decimal COLUMN=comma for one column), or with `decimal` in the schema.",
 	},

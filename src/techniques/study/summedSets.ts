@@ -119,7 +119,10 @@ export function listCurveSets<Spec extends CurveKeys>(
 		...(weights ? [{ ...quantity(weights.name, "weight"), listed: { step: undefined } }] : []),
 		...[by, ...strata].flatMap(groupsOf),
 	];
-	return [{ columns, quantities, inputs: [by, ...strata].flatMap(listGroupInputs), isCurve: revealTimes }];
+	const inputs = [by, ...strata].flatMap(listGroupInputs);
+	// Strata change only the test, so they are no part of what the curves summarize.
+	const ofTest = strata.flatMap((one) => one.columns).filter((name) => !by?.columns.includes(name));
+	return [{ columns, by: ofTest, quantities, inputs, isCurve: revealTimes, gives: "curve" }];
 }
 
 function listEnds({ times = [], step, horizon }: Pick<CurveKeys, "times" | "step" | "horizon">): number[] {

@@ -82,7 +82,7 @@ export interface Summed {
 	readonly isFallback?: boolean;
 	/**
 	 * What its result gives with all digits: the quantities' means, the person-time of rates, a fit's coefficients, or with those a covariance from
-	 * which the totals of the terms follow.
+	 * which the totals of the terms follow. A curve gives only rounded estimates.
 	 */
-	readonly gives?: "means" | "time" | "coefficients" | "totals" | undefined;
+	readonly gives?: "means" | "time" | "coefficients" | "totals" | "curve" | undefined;
 }

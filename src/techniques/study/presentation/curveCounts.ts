@@ -32,8 +32,10 @@ export function hideCurveCounts(
 /** A number at risk ends in the same digit as its curve's size, so it is counted down from the rounded size. */
 function listAtRisk({ group, records, points }: Curve, whole: CurveAnalysis, rules: Rules): number[] {
 	if (rules.size === undefined) return points.map(({ atRisk }) => atRisk);
-	const size = records === whole.records ? rules.shownRecords! : roundPart(records, rules, [whole.by, group]);
-	return points.map(({ atRisk }) =>
-		Math.max(1, size - roundTo(records - atRisk, rules.setting.smallestCell)),
-	);
+	const { smallestCell } = rules.setting;
+	const isWhole = records === whole.records;
+	const size = isWhole
+		? roundTo(rules.shownRecords!, smallestCell)
+		: roundPart(records, rules, [whole.by, group]);
+	return points.map(({ atRisk }) => Math.max(1, size - roundTo(records - atRisk, smallestCell)));
 }

@@ -1,7 +1,7 @@
 /** The counts of events, groups and sites, under keys by which those of two analyses can be matched. */
 
 import { sumOf } from "#src/statistics/sumOf.ts";
-import type { AnalysisResult, Curve, CurveAnalysis, KaplanMeier } from "../contract/answer.ts";
+import type { AnalysisResult, Curve, CurveAnalysis } from "../contract/answer.ts";
 import { distinctBy } from "../contract/lists.ts";
 import type { EventTotal, GroupCount, PrintedCounts, Rules, Sources } from "../contract/printedCounts.ts";
 import { findColumn } from "../formula/columns.ts";
@@ -132,12 +132,12 @@ export function findImpliedEvents(result: AnalysisResult, { listSources }: Rules
 
 /** @param causes for each cause of the event, the curves of all groups */
 export function listCurveCounts(
-	{ event, by, restrictedMeans }: CurveAnalysis & Pick<KaplanMeier, "restrictedMeans">,
+	{ event, by }: CurveAnalysis,
 	causes: readonly (readonly Curve[])[],
 ): PrintedCounts {
 	return {
 		groups: by === undefined ? [] : causes.flat().map((curve) => ({ ...curve, by })),
-		hasFineEstimates: by !== undefined || restrictedMeans !== undefined,
+		hasFineEstimates: by !== undefined || causes.flat().some((curve) => "median" in curve),
 		events: causes.map((curves) => ({
 			column: firstName(event),
 			count: sumOf(curves.map(({ events }) => events)),

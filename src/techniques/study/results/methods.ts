@@ -9,6 +9,7 @@ import { kindOf } from "../job/analyses.ts";
 import { boundsOf, type ResolvedStudyJob } from "../job/studyJob.ts";
 import { type Context, countsText } from "../presentation/context.ts";
 import { selectionText } from "../presentation/flowSection.ts";
+import { isRounded } from "../presentation/sizes.ts";
 import { termMethods } from "../presentation/termSection.ts";
 import { revealedParagraph } from "./revealed.ts";
 
@@ -50,5 +51,6 @@ function analysisSentence(answer: AnalysisAnswer, at: number, context: Context):
 	if ("refused" in answer)
 		return `Analysis ${at + 1} was ${answer.refused.code === HELD ? "held for a privacy officer" : "refused"} and has no result.`;
 	const selection = selectionText(context.spec);
-	return `In analysis ${at + 1} (${selection === undefined ? "" : `${selection}: `}${countsText(answer, context)}), we ${kindOf(answer).presentation.method(answer, context)}.`;
+	const rounding = isRounded(answer) ? " Its results were rounded to protect a few records." : "";
+	return `In analysis ${at + 1} (${selection === undefined ? "" : `${selection}: `}${countsText(answer, context)}), we ${kindOf(answer).presentation.method(answer, context)}.${rounding}`;
 }

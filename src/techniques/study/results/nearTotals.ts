@@ -16,7 +16,8 @@ export interface NamedTotal extends Omit<TermTotal, "columns"> {
 }
 
 export function nameTotals(totals: readonly TermTotal[], { listSources }: Rules): NamedTotal[] {
-	return totals.map(({ columns, ...total }) => ({ ...total, sources: listSources!(columns) }));
+	const compared = totals.filter(({ isCrossed }) => !isCrossed);
+	return compared.map(({ columns, ...total }) => ({ ...total, sources: listSources!(columns) }));
 }
 
 /**

@@ -6,9 +6,9 @@ import { sumOf } from "#src/statistics/sumOf.ts";
 import type { LevelSummary, TableOne, TableOneRow } from "../contract/answer.ts";
 import type { Rules } from "../contract/printedCounts.ts";
 import { roundPart } from "../presentation/sizes.ts";
-import { roundedAt, roundTest } from "../rounding.ts";
+import { roundedAt } from "../rounding.ts";
 import { compareCounts } from "./exact/categoryRow.ts";
-import { comparison, testOfCounts } from "./exact/tests.ts";
+import { comparison } from "./exact/tests.ts";
 
 type CategoryRow = Extract<TableOneRow, { kind: "category" }>;
 
@@ -25,20 +25,14 @@ export function restateCategory(row: CategoryRow, table: TableOne, rules: Rules)
 	};
 
 	const { standardizedDifference: _, test: __, ...rest } = row;
+	const difference = row.hasHidden
+		? undefined
+		: compareCounts(row.groups.map(listCounts)).standardizedDifference;
 	return {
 		...rest,
 		overall: restate(row.overall, table.records),
 		groups: row.groups.map((one, at) => restate(one, table.groups[at]!.records)),
-		...(!row.hasHidden && compareRounded(row.groups.map(listCounts), rules.setting.smallestCell)),
+		// A test of rounded counts could move from 0.18 to 0.07 in 800 records.
+		...comparison(difference && roundedAt(difference, -2), undefined),
 	};
-}
-
-/** Rounding adds step² / 12 to a cell's variance. There is no test if that is over a quarter of its sampling variance. */
-function compareRounded(counts: readonly number[][], step: number) {
-	const { standardizedDifference: difference } = compareCounts(counts);
-	const { test, leastExpected = 0 } = testOfCounts(counts.filter((own) => sumOf(own) > 0)) ?? {};
-	const rounded = difference && roundedAt(difference, -2);
-	if (!test || leastExpected < step ** 2 / 3) return comparison(rounded, undefined);
-	const statistic = Number(test.statistic.toPrecision(2));
-	return comparison(rounded, { ...test, statistic, pValue: roundTest("pValue", test.pValue, 1) });
 }

@@ -28,7 +28,7 @@ type Line = readonly string[];
 
 const JOINED = "†";
 const FROM_ROUNDED =
-	"The percentages, SMDs and tests of categories are computed from the rounded counts, so they are approximate. No test is shown if the counts are so small that rounding would distort it.";
+	"The percentages and SMDs of categories are computed from the rounded counts, so they are approximate. Rounding would distort their tests, so those are omitted.";
 
 export const tableOnePresentation: KindPresentation<AnalysisSpec, TableOne> = {
 	title: () => "Table 1",

@@ -31,7 +31,7 @@ export function isAlreadyRevealed(one: Difference, all: readonly Difference[]): 
 
 /**
  * Returns two parts, one with each set of rows, whose results subtract exactly. One is of the job on trial, and so
- * is the other only if that is no study. Returns nothing if accepted jobs already allow that subtraction for the same columns.
+ * is the other only if the gate cannot round them. Returns nothing if accepted jobs already allow that subtraction for the same columns.
  */
 export function findSubtraction(one: Part, other: Part, census: Census): [Part, Part] | undefined {
 	const [ones, others] = [census.partsLike(one), census.partsLike(other)];
@@ -41,7 +41,9 @@ export function findSubtraction(one: Part, other: Part, census: Census): [Part, 
 			const opposite = (ones.includes(part) ? others : ones).filter(isSecond);
 			return opposite.filter((its) => canSubtract(part, its)).map((its): [Part, Part] => [part, its]);
 		});
-	const fresh = listPairs(isNew, (part) => !isNew(part) || part.gated === undefined);
+	const fresh = listPairs(isNew, () => true).filter(
+		([own, its]) => !isNew(its) || its.gated === undefined || isRepeated(own, its),
+	);
 	if (fresh.length === 0) return undefined;
 
 	const listShared = (pair: readonly Part[]) => [...sharedColumns(pair.map((part) => [part]))];
@@ -53,16 +55,19 @@ const isNew = (part: Part) => part.isNew;
 const isAccepted = (part: Part) => part.isAccepted;
 
 function canSubtract(one: Part, other: Part): boolean {
-	if (!one.gives || !other.gives || isGated(one, other)) return false;
-	if (one.gives !== "coefficients" && other.gives !== "coefficients")
-		return !one.summarized.isDisjointFrom(other.summarized);
-	return one.gives === other.gives && isSameModel(one, other);
+	if (isRepeated(one, other)) return true;
+	const givesSums = ({ gives }: Part) => gives === "means" || gives === "time" || gives === "totals";
+	if (!givesSums(one) || !givesSums(other) || isGated(one, other)) return false;
+	return !one.summarized.isDisjointFrom(other.summarized);
 }
 
-function isSameModel({ values }: Part, other: Part): boolean {
-	return (
-		values.length === other.values.length && values.every(({ key }, at) => key === other.values[at]!.key)
-	);
+/** Whether both are the same model or curves. Rounding one does not hide the direction in which a record moves it. */
+function isRepeated({ gives, values, summarized }: Part, other: Part): boolean {
+	if (gives !== other.gives) return false;
+	if (gives === "curve") return summarized.symmetricDifference(other.summarized).size === 0;
+	const isSame =
+		values.length === other.values.length && values.every(({ key }, at) => key === other.values[at]!.key);
+	return isSame && (gives === "coefficients" || gives === "totals");
 }
 
 /**

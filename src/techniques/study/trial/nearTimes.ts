@@ -59,9 +59,14 @@ function listTimes({ parts }: Census): Times[] {
 			(one.part.isNew ? times.slice(at + 1) : []).map((other) => ({ one, other, ratios: [] })),
 		)
 		.filter(({ one, other }) => one.part.name.analysis !== other.part.name.analysis)
-		.filter(
-			({ one, other }) => one.sources.isSubsetOf(other.sources) || other.sources.isSubsetOf(one.sources),
-		);
+		.filter(mayCountSameEvents);
+}
+
+/** Two registered columns can hold one time in different units, so equal events suffice. */
+function mayCountSameEvents({ one, other }: Times): boolean {
+	const nameEvent = ({ part: { values } }: Value) => (values[1]?.cut?.whole ?? values[1])?.name;
+	const isRelated = one.sources.isSubsetOf(other.sources) || other.sources.isSubsetOf(one.sources);
+	return isRelated || nameEvent(one) === nameEvent(other);
 }
 
 function hasStepInOtherUnit({ one, other }: Times): boolean {

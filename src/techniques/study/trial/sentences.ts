@@ -49,7 +49,7 @@ function writeSentence(facts: FindingFacts, describe: typeof describeAnalysis): 
 			return `The rows of ${part(one)} and of ${second} differ by ${units}, ${which} not because of missing values. Possible causes include a condition in \`where\` and a category that the schema does not list.`;
 		}
 		case "near_jobs":
-			return `The rows of ${part(facts.one)} and of ${part(facts.other)} differ by ${units} because of missing values. If the other organizations have few such records too, subtracting the two jobs' results reveals those records' values. The submitter can avoid that by selecting the same rows in both.`;
+			return `The rows of ${part(facts.one)} and of ${part(facts.other)} differ by ${units} because of missing values. If the other organizations have few such records too, comparing the two results reveals those records' values. The submitter can avoid that by selecting the same rows in both.`;
 		case "overlapping_sets":
 			return `Adding and subtracting the sums of ${listText(facts.parts.map(part))} could single out ${units}, because they cover overlapping sets of rows.`;
 		case "near_copy": {

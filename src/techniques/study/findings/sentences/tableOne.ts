@@ -19,7 +19,7 @@ export const TABLE_ONE_SENTENCES = {
 	"study.small_expected_counts": ({ column, minExpected }) =>
 		`The chi-squared test of "${column}" has an expected count below ${minExpected}, so its p-value may be inaccurate. Merge levels in a derived column.`,
 	"study.rounded_table": () =>
-		"Means and similar figures are rounded, by about as much as one record changes them, because some analyses of this or an earlier study differ by only a few records. For all digits, select records that differ from theirs by more than a few.",
+		"Means and similar figures are rounded, by about as much as one record changes them, because some analyses of this or an earlier study differ by only a few records, in all or in one level. For all digits, select records that differ from theirs by more, or leave out the columns with rare levels.",
 	"study.fisher_too_large": ({ column }) =>
 		`The counts of "${column}" are too large for Fisher's exact test, so the chi-squared test is used instead. Merge levels in a derived column, or remove the column from \`fisher\`.`,
 	"study.sites_joined": ({ smallestCell }) =>

@@ -369,8 +369,8 @@ describe("a rounded table of counts after an exact one", () => {
 		]);
 		expect(table.rows[0]).toMatchObject({
 			standardizedDifference: expect.closeTo(standardizedDifference!, 2),
-			test: { pValue: 0.07 },
 		});
+		expect(table.rows[0]).not.toHaveProperty("test");
 		expect(strata.groups[1]!.mantelHaenszel!.oddsRatio.estimate).toBeNull();
 	});
 
@@ -953,6 +953,8 @@ describe("two fits whose records differ by the patient", () => {
 		}
 
 		it.each<[string, Job, Job]>([
+			["one logistic model", study(logistic[0]), study(logistic[1])],
+			["meta-analyses", study(meta), study({ ...meta, ...COMPLETE })],
 			["two names of the dataset", study(crude), renamed],
 			["rates", study(PAIRS.rates![0]), study(PAIRS.rates![1])],
 			["a table and rates", study({ ...TABLE, columns: ["days"] }), study(PAIRS.rates![1])],
@@ -982,8 +984,6 @@ describe("two fits whose records differ by the patient", () => {
 				study({ ...crude, where: "days > 0" }),
 				study({ ...adjusted, where: "age > 0" }),
 			],
-			["one logistic model", study(logistic[0]), study(logistic[1])],
-			["meta-analyses", study(meta), study({ ...meta, ...COMPLETE })],
 			["tables", study(TABLE), study({ ...TABLE, ...BY_BMI })],
 			["a table and a linear model", study(TABLE), study(adjusted)],
 			["performance", study(PAIRS.performance![0]), study({ ...PAIRS.performance![0], ...COMPLETE })],

@@ -71,8 +71,12 @@ describe("an ordinary study", () => {
 
 	it("may lose a few records to missing values", async () => {
 		const records = { ...PATIENTS, protime: pbc.protime!.with(7, null as never) };
-		const analyses = [cox("age"), cox("age + protime"), cox("age", { where: "protime > 0" })];
-		expect((await tried({ analyses }, { records })).findings).toEqual([]);
+		const [crude, adjusted] = [cox("age"), cox("age + protime")];
+		const restricted = cox("age", { where: "protime > 0" });
+		const listFindings = async (...analyses: object[]) => (await tried({ analyses }, { records })).findings;
+		expect(await listFindings(crude, adjusted)).toEqual([]);
+		expect(await listFindings(restricted, adjusted)).toEqual([]);
+		expect(await listFindings(crude, adjusted, restricted), "one model on both sets").toHaveLength(1);
 	});
 
 	it.each(["left - entered", "left - born", "date_diff('month', entered, left)"])(
