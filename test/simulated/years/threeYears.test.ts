@@ -2,6 +2,7 @@
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
+import { sampleSize } from "../../sampleSize.ts";
 import { Consortium, DAY_MS } from "./consortium.ts";
 import { expectHealthy } from "./health.ts";
 import { COUNT, STUDY, TRAINING } from "./jobs.ts";
@@ -9,8 +10,11 @@ import { leap } from "./leap.ts";
 import { BUDGET_PERIOD_DAYS, DATASET, type Member } from "./member.ts";
 import { eventually } from "./patience.ts";
 
-/** The ordinary days before each event. With the events themselves, they add up to more than three years. */
-const GAP_DAYS = Number(process.env.ALTHING_YEARS_GAP_DAYS ?? 123);
+/**
+ * The ordinary days before each event. With the events themselves, they add up to more than three years in a release, and
+ * otherwise to enough for every budget and standing approval to be renewed once.
+ */
+const GAP_DAYS = Number(process.env.ALTHING_YEARS_GAP_DAYS ?? sampleSize(123, 36));
 const BACKUP_AGE_DAYS = 20;
 
 const consortium = new Consortium();
@@ -129,6 +133,7 @@ event("everyone loses power", TRAINING, async () => {
 
 it("has renewed its budgets and key shares all along", async () => {
 	const { day } = consortium;
+	expect(day).toBeGreaterThan(BUDGET_PERIOD_DAYS + 40);
 
 	// A period ends at the first step after its last day, which an outage can delay.
 	const { period } = await accountOf(harbor);
