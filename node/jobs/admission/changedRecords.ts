@@ -80,18 +80,19 @@ function compareRecords(
 	// A few persons may have many rows.
 	const persons = now.persons ? now.persons.training + now.persons.heldOut : rowsOf(now);
 	const growth = Math.abs(Number(content.split("/")[1]) - Number(now.content.split("/")[1]));
-	// A large delivery can add a single record to a cohort, which the gate notices only between two studies.
-	const areUngated = [job, other].every(selectsRows) && !(isExactStudy(job.spec) && isExactStudy(other.spec));
+	// A large delivery can add a single record to a cohort, and the gate compares only studies.
+	const areUngated = [job, other].every(hasUngatedCohort);
 	if (growth >= (smallestCell * rowsOf(now)) / persons && !areUngated) return [];
 	return [
 		`Your records differ from ${those}. If only a few of the analyzed ones were edited, added or removed, subtracting the results can reveal them. Your approval also covers later jobs that read the same columns.`,
 	];
 }
 
-function selectsRows({ spec }: Job): boolean {
-	if (spec.data.description.derivation?.where !== undefined) return true;
-	if (isExactStudy(spec)) return spec.analyses.some(({ where }) => where !== undefined);
-	return Boolean(traitsOf(spec).conditions?.length);
+function hasUngatedCohort({ spec }: Job): boolean {
+	return (
+		!isExactStudy(spec) &&
+		Boolean(spec.data.description?.derivation?.where ?? traitsOf(spec).conditions?.length)
+	);
 }
 
 /**

@@ -23,8 +23,6 @@ export interface TermTotal {
 	readonly total: number;
 	/** The most that one record can change a sum. A level has none. */
 	readonly reach?: number;
-	/** Present for the rarest cell of an interaction. It is not compared, because such counts are often close by chance. */
-	readonly isCrossed?: true;
 }
 
 /** Over the complete records, without weights. */

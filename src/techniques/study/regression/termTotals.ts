@@ -4,12 +4,12 @@ import { sumOf } from "#src/statistics/sumOf.ts";
 import type { Expression, TermTotal } from "../contract/modelTerms.ts";
 import { parseFormula } from "../formula/parse.ts";
 import { namesIn } from "../formula/syntax.ts";
-import type { Bounds, DesignTerm } from "../formula/types.ts";
+import type { Bounds } from "../formula/types.ts";
 import type { Guarded } from "./guards.ts";
 import { readLine } from "./lines.ts";
 import type { Moments } from "./moments.ts";
 
-/** Leaves out the bases of curves and numeric interactions, whose totals would often be close by chance. */
+/** Leaves out interactions and the bases of curves, whose totals would often be close by chance. */
 export function listTermTotals({ design, terms: moments, response, records }: Guarded): TermTotal[] {
 	const terms = design.terms.map((term, at) => ({ ...term, ...moments[at]! }));
 	const mainEffects = terms.filter(({ label }) => label !== "" && !label.includes(":"));
@@ -25,25 +25,11 @@ export function listTermTotals({ design, terms: moments, response, records }: Gu
 		);
 		return countLevels(first.columns, own, records, names);
 	});
-	ofTerms.push(...countRarestCells(terms, records));
 	if (response.spread === 0) return ofTerms;
 
 	const columns = listOutcomeColumns(design.formula);
 	if (design.response.levels) return [...ofTerms, ...countLevels(columns, [response], records)];
 	return [...ofTerms, totalNumber(columns, { ...design.response, ...response }, records)];
-}
-
-/** Of two indicators, any of the four combinations may be the rare one. */
-function countRarestCells(terms: readonly (DesignTerm & Moments)[], records: number): TermTotal[] {
-	const means = new Map(terms.map(({ name, mean }) => [name, mean]));
-	return terms.flatMap(({ name, label, columns, isIndicator, mean }) => {
-		if (!isIndicator || !label.includes(":")) return [];
-		const [one = mean, other = mean] = name.split(":").map((part) => means.get(part));
-		const cells = [mean, one - mean, other - mean, 1 - one - other + mean].map((share) =>
-			Math.round(share * records),
-		);
-		return { columns, total: Math.min(...cells.filter((count) => count > 0)), isCrossed: true };
-	});
 }
 
 export function listOutcomeColumns(formula: string): string[] {

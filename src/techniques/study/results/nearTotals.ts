@@ -16,8 +16,7 @@ export interface NamedTotal extends Omit<TermTotal, "columns"> {
 }
 
 export function nameTotals(totals: readonly TermTotal[], { listSources }: Rules): NamedTotal[] {
-	const compared = totals.filter(({ isCrossed }) => !isCrossed);
-	return compared.map(({ columns, ...total }) => ({ ...total, sources: listSources!(columns) }));
+	return totals.map(({ columns, ...total }) => ({ ...total, sources: listSources!(columns) }));
 }
 
 /**

@@ -62,12 +62,15 @@ function canSubtract(one: Part, other: Part): boolean {
 }
 
 /** Whether both are the same model or curves. Rounding one does not hide the direction in which a record moves it. */
-function isRepeated({ gives, values, summarized }: Part, other: Part): boolean {
-	if (gives !== other.gives) return false;
+function isRepeated({ gives, weighting, values, summarized }: Part, other: Part): boolean {
+	if (gives !== other.gives || weighting !== other.weighting) return false;
 	if (gives === "curve") return summarized.symmetricDifference(other.summarized).size === 0;
-	const isSame =
-		values.length === other.values.length && values.every(({ key }, at) => key === other.values[at]!.key);
-	return isSame && (gives === "coefficients" || gives === "totals");
+	return (gives === "coefficients" || gives === "totals") && nameTerms(values) === nameTerms(other.values);
+}
+
+/** Neither the order of the terms, nor `factor()`, nor a horizon makes another model. */
+function nameTerms(values: Part["values"]): string {
+	return String(values.map(({ cut, registered, key }) => cut?.whole.name ?? registered?.name ?? key).sort());
 }
 
 /**

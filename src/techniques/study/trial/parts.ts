@@ -52,6 +52,8 @@ export interface Part {
 	readonly gives: Summed["gives"];
 	/** Its dataset's name. Absent unless it belongs to a study, which the gate can round. */
 	readonly gated?: string | undefined;
+	/** A digest of the propensity model that gives its weights. */
+	readonly weighting: string;
 	readonly values: readonly Value[];
 	/** The registered columns that its values are computed from. */
 	readonly sources: ReadonlySet<string>;
@@ -211,11 +213,15 @@ function triedJob(
 	const origins = traceOrigins(schema, setting, settingFor(registeredSchemaOf(schema)));
 	const derivation = digestOf(derivationKeysOf(schema));
 	const parts = analyses.map(
-		({ definition, name, sets, selection, conditions: own = [], gated, mergesRare = false }, place) => {
+		(
+			{ definition, name, sets, selection, conditions: own = [], gated, mergesRare = false, weightsFrom },
+			place,
+		) => {
 			const conditions = origins.sourcesOf([...origins.cohortColumns, ...(selection?.columns ?? [])]);
 			const key = digestOf([derivation, definition]);
 			const codings = origins.codeSelection(own, Object.values(name.onePerPerson ?? {}));
-			const shared = { ...standing, place, conditions, gated, codings, readJob: read };
+			const weighting = digestOf([analyses[weightsFrom ?? -1]?.definition]);
+			const shared = { ...standing, place, conditions, gated, weighting, codings, readJob: read };
 			return sets.map((set, at) =>
 				partOf(
 					set,
@@ -277,7 +283,16 @@ function partOf(
 	}: Summed,
 	shared: Pick<
 		Part,
-		"key" | "place" | "readJob" | "name" | "isNew" | "isAccepted" | "conditions" | "gated" | "codings"
+		| "key"
+		| "place"
+		| "readJob"
+		| "name"
+		| "isNew"
+		| "isAccepted"
+		| "conditions"
+		| "gated"
+		| "weighting"
+		| "codings"
 	>,
 	origins: Origins,
 	setting: StudySetting,

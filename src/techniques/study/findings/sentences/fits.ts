@@ -61,7 +61,7 @@ export const FIT_SENTENCES = {
 		const example = lacking === undefined ? "" : ` such as \`${lacking} is not null\``;
 		const remedy = smallestCell
 			? `leave out at least ${smallestCell} more records than ${isSplit ? "this" : "that"} analysis does, or whole persons if the schema names them, with a \`where\`. Each group must lose none, or as many`
-			: `fit it to the records of ${isSplit ? "the subgroups" : "that analysis"}, with a \`where\`${example}`;
+			: `fit it to the records of ${isSplit ? "the subgroups" : "that analysis"}, with a \`where\`${example}. A person may have to approve that`;
 		if (isSplit)
 			return `${rounded} With ${source}, it is one of the fits of a cohort and its subgroups, and a few records of that cohort are in no subgroup. Their values would follow by subtraction. For exact estimates, ${remedy}.`;
 		return `${rounded} Its records or events differ from those of ${source} by only a few, whose values would follow by subtraction. For exact estimates, ${remedy}.`;

@@ -1,8 +1,10 @@
 /** What a reader can tell about one further patient by comparing a rounded result with the earlier, exact one. */
 import { expect, it } from "vitest";
-import { seededRandomForTests } from "#src/data/testnetPartition.ts";
-import type { CumulativeIncidence, Curve, Fit, KaplanMeier } from "#src/techniques/study/contract/answer.ts";
-import { countTermUnits } from "#src/techniques/study/results/rareTerms.ts";
+import type {
+	CumulativeIncidence,
+	KaplanMeier,
+	SurvivalCurve,
+} from "#src/techniques/study/contract/answer.ts";
 import { jobOf, schemaOf, tryOn } from "../trial/trying.ts";
 import { fetchAsEachRole } from "./fetching.ts";
 import { generateCohort } from "./patients.ts";
@@ -20,7 +22,7 @@ async function showBoth(seed: number, analysis: object) {
 	const [earlier, later] = both.map(({ shown }) => {
 		const result = shown[0] as KaplanMeier | CumulativeIncidence;
 		return "curves" in result ? result.curves : result.causes.flatMap(({ curves }) => curves);
-	}) as [Curve[], Curve[]];
+	}) as [SurvivalCurve[], SurvivalCurve[]];
 	return { earlier, later, died: seed % 2, both };
 }
 
@@ -84,22 +86,6 @@ it.each([{}, { by: "arm" }, { by: "grade" }])("shows sensible rounded curves wit
 		expect(later.flatMap(({ points }) => points.map(({ atRisk }) => atRisk))).toEqual(
 			expect.arrayContaining(printed),
 		);
-	}
-});
-
-it("rounds an interaction by the size of its rarest cell", async () => {
-	// Each factor has about half of the patients, but only 40 of 1,200 have both, or neither.
-	for (const rare of [3, 0]) {
-		const random = seededRandomForTests(1);
-		const cells = Array.from({ length: 1200 }, (_, row) => (row < 40 ? rare : (rare + 1 + (row % 3)) % 4));
-		const table = {
-			diabetes: cells.map((cell) => (cell & 1 ? "yes" : "no")),
-			smokes: cells.map((cell) => (cell & 2 ? "yes" : "no")),
-			died: cells.map(() => Number(random() < 0.45)),
-		};
-		const [study] = await runInTurn(table, [[{ ...LOGISTIC, formula: "died ~ diabetes * smokes" }]]);
-		expect(countTermUnits(study!.exact[0] as Fit, 1200)).toEqual([75, 75, 75, 75]);
-		expect(JSON.stringify(study!.shown)).not.toContain("isCrossed");
 	}
 });
 

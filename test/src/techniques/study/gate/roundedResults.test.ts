@@ -168,7 +168,9 @@ describe("the text of a rounded result", () => {
 			return ((await show(model("age"), TABLE)).analyses[0] as GlmFit).warnings.at(-1)!.message;
 		};
 		expect(await advise(model("age + obese"))).toContain("`obese is not null`");
-		expect(await advise({ ...model("age"), where: "age < 100" })).toMatch(/that analysis, with a `where`\.$/);
+		expect(await advise({ ...model("age"), where: "age < 100" })).toMatch(
+			/that analysis, with a `where`\. A person may have to approve that\.$/,
+		);
 		const beforeDelivery = siteOf(TABLE, (row) => row < 357);
 		expect(await advise(model("age"), beforeDelivery)).toContain(
 			"at least 10 more records than that analysis",

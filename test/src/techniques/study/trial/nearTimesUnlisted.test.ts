@@ -34,7 +34,7 @@ const derive = {
 };
 const free = { kind: "kaplan_meier", time: "rfs_days", event: "rfs" };
 
-it.each([
+it.each<[string, object, object]>([
 	[
 		"a curve with the default step beside years",
 		overall,
