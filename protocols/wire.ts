@@ -62,3 +62,15 @@ export function decodeMessageOf<T>(
 		`The ${protocol} message is malformed at ${where}: ${issue?.message ?? "unknown"}.`,
 	);
 }
+
+/**
+ * Reads a record of a protocol's journal. Continuing without it could contradict what the node has sent.
+ * @param owner such as "a gossip job"
+ */
+export function decodeRecord<T>(code: string, owner: string, schema: z.ZodType<T>, record: Uint8Array): T {
+	const { success, data, error } = schema.safeParse(decodeCanonical(record, record.length));
+	if (success) return data;
+	throw new AlthingError(code, `a journal record of ${owner} cannot be read`, {
+		issue: error.issues[0]?.message,
+	});
+}

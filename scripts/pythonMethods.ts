@@ -72,7 +72,7 @@ interface Dictionary {
 }
 
 /** Fewer keys can be part of another dictionary by chance. */
-const FEWEST_INHERITED_KEYS = 8;
+const FEWEST_INHERITED_KEYS = 5;
 
 /** Collects the names and definitions of the dictionary types in results. */
 class PythonTypes {

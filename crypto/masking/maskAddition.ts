@@ -1,6 +1,8 @@
 /** Binds maskAddition.wat, one instance per thread. Calls are synchronous, so they never overlap. */
+
 import { MASK_ADDITION_KERNEL } from "../kernels/maskAdditionBytes.ts";
 import { type WasmGlobal, wasmInstance } from "../kernels/wasmModule.ts";
+import { once } from "../once.ts";
 
 /** The widths of values that the kernel adds in their packed form. */
 export type LaneBits = 16 | 32 | 64;
@@ -22,13 +24,8 @@ export interface MaskAddition extends Operations {
 	wipe(): void;
 }
 
-let instance: MaskAddition | undefined;
-
 /** Returns this thread's instance, creating it on first use. */
-export function maskAddition(): MaskAddition {
-	instance ??= instantiate();
-	return instance;
-}
+export const maskAddition = once<MaskAddition>(instantiate);
 
 function instantiate(): MaskAddition {
 	const { memory, blockBytes, totalAt, streamAt, ...operations } =

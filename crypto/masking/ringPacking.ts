@@ -2,9 +2,11 @@
  * Bit packing for vectors over Z/2^m. Value i occupies m bits starting at bit i m, least significant bit
  * first. The last byte is padded with zeros, so the encoding is canonical.
  */
+
 import { AlthingError } from "../error.ts";
 import { RING_PACKING_BITS_KERNEL } from "../kernels/ringPackingBitsBytes.ts";
 import { type WasmGlobal, wasmInstance } from "../kernels/wasmModule.ts";
+import { once } from "../once.ts";
 import type { ReadWords } from "./readWords.ts";
 import { WIDE_BITS, wordCount } from "./wideRing.ts";
 
@@ -175,12 +177,7 @@ interface Bits {
 	addWide(count: number): void;
 }
 
-let instance: Bits | undefined;
-
-function threadsBits(): Bits {
-	instance ??= instantiate();
-	return instance;
-}
+const threadsBits = once<Bits>(instantiate);
 
 function instantiate(): Bits {
 	const { memory, blockValues, valuesAt, packedAt, ...functions } = wasmInstance<

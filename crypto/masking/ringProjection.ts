@@ -9,7 +9,7 @@ import { CHUNK_WORDS, forEachChunk } from "./maskStream.ts";
 import { type ReadWords, wordsOf } from "./readWords.ts";
 import { type ModulusBits, packedWords, requirePacked, unpackRing } from "./ringPacking.ts";
 import { ringProjectionSums } from "./ringProjectionSums.ts";
-import { chosenSums } from "./subsetLookup.ts";
+import { chosenSums, projectWords } from "./subsetLookup.ts";
 import { addWide, toWide, WIDE_BITS } from "./wideRing.ts";
 
 export const PROJECTIONS = 128;
@@ -40,7 +40,7 @@ export function projectRing(
 	const [projections] =
 		modulusBits === WIDE_BITS
 			? projectWide(seed32, [wordsOf(values)], values.length / 2, before)
-			: projectWords(seed32, [wordsOf(values)], modulusBits, values.length, before);
+			: projectWords("subsets", seed32, [wordsOf(values)], modulusBits, values.length, before);
 	return projections as Uint32Array;
 }
 
@@ -86,7 +86,7 @@ export function projectEachPacked(
 	const words = vectors.map((packed) => packedWords(packed, modulusBits, length));
 	return modulusBits === WIDE_BITS
 		? projectWide(seed32, words, length, before)
-		: projectWords(seed32, words, modulusBits, length, before);
+		: projectWords("subsets", seed32, words, modulusBits, length, before);
 }
 
 /** Computes sixteen projections in parallel (ringProjectionSums.wat). */
@@ -151,15 +151,4 @@ function projectWide(
 		}
 	}
 	return totals;
-}
-
-function projectWords(
-	seed32: Uint8Array,
-	vectors: readonly ReadWords[],
-	modulusBits: ModulusBits,
-	length: number,
-	before: number,
-): Uint32Array[] {
-	const mask = modulusBits === 32 ? -1 : 2 ** modulusBits - 1;
-	return chosenSums("subsets", seed32, vectors, length, before).map((sums) => sums.map((sum) => sum & mask));
 }

@@ -1,6 +1,8 @@
 /** Binds ringProjectionSums.wat, one instance per thread. Calls are synchronous, so they never overlap. */
+
 import { RING_PROJECTION_SUMS_KERNEL } from "../kernels/ringProjectionSumsBytes.ts";
 import { type WasmGlobal, wasmInstance } from "../kernels/wasmModule.ts";
+import { once } from "../once.ts";
 
 interface WasmExports {
 	readonly memory: { readonly buffer: ArrayBuffer };
@@ -24,13 +26,8 @@ export interface RingProjectionSums extends Pick<WasmExports, "project"> {
 	readonly high: Uint8Array;
 }
 
-let instance: RingProjectionSums | undefined;
-
 /** Returns this thread's instance, creating it on first use. */
-export function ringProjectionSums(): RingProjectionSums {
-	instance ??= instantiate();
-	return instance;
-}
+export const ringProjectionSums = once<RingProjectionSums>(instantiate);
 
 function instantiate(): RingProjectionSums {
 	const wasm = wasmInstance<WasmExports>(RING_PROJECTION_SUMS_KERNEL);

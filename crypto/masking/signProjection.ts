@@ -10,9 +10,9 @@
  * (Achlioptas, JCSS 2003, section 5): P[sum of squares >= T/2 |x|^2] <= (T/16)^8 exp(-(T - 16)/2).
  */
 
-import { type ReadWords, wordsOf } from "./readWords.ts";
+import { wordsOf } from "./readWords.ts";
 import type { ModulusBits } from "./ringPacking.ts";
-import { chosenSums } from "./subsetLookup.ts";
+import { projectWords } from "./subsetLookup.ts";
 
 export const SIGN_PROJECTIONS = 16;
 
@@ -45,19 +45,7 @@ export function projectSigns(
 	modulusBits: ModulusBits,
 	before = 0,
 ): Uint32Array {
-	return projectSignsOfEach(seed32, [wordsOf(values)], modulusBits, values.length, before)[0] as Uint32Array;
-}
-
-/** Like {@link projectSigns}, for several vectors at a lower cost each. */
-export function projectSignsOfEach(
-	seed32: Uint8Array,
-	vectors: readonly ReadWords[],
-	modulusBits: ModulusBits,
-	length: number,
-	before: number,
-): Uint32Array[] {
-	const mask = modulusBits === 32 ? -1 : 2 ** modulusBits - 1;
-	return chosenSums("signs", seed32, vectors, length, before).map((sums) => sums.map((sum) => sum & mask));
+	return projectWords("signs", seed32, [wordsOf(values)], modulusBits, values.length, before)[0]!;
 }
 
 /** The representative of a ring element in [-2^(m-1), 2^(m-1)). */

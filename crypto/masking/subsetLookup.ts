@@ -2,9 +2,11 @@
  * Binds subsetLookup.wat, which sums random subsets of a vector's coordinates. There is one instance per
  * thread.
  */
+
 import { AlthingError } from "../error.ts";
 import { SUBSET_LOOKUP_KERNEL } from "../kernels/subsetLookupBytes.ts";
 import { type WasmGlobal, wasmInstance } from "../kernels/wasmModule.ts";
+import { once } from "../once.ts";
 import { CHUNK_WORDS, forEachChunk } from "./maskStream.ts";
 import type { ReadWords } from "./readWords.ts";
 
@@ -26,7 +28,7 @@ interface Lookup extends Pick<WasmExports, "subsets" | "signs"> {
 	readonly stream: Uint8Array;
 }
 
-let instance: Lookup | undefined;
+const openLookup = once<Lookup>(instantiate);
 
 function instantiate(): Lookup {
 	const wasm = wasmInstance<WasmExports>(SUBSET_LOOKUP_KERNEL);
@@ -64,8 +66,7 @@ export function chosenSums(
 ): Uint32Array[] {
 	if (seed32.length !== 32)
 		throw new AlthingError("crypto.bad_key", `A projection seed has 32 bytes, not ${seed32.length}.`);
-	instance ??= instantiate();
-	const lookup = instance;
+	const lookup = openLookup();
 	const { group, streamBytes, sums } = SHAPES[kind];
 	const totals = vectors.map(() => new Uint32Array(sums));
 
@@ -90,4 +91,17 @@ export function chosenSums(
 	// The buffer may have held a mask.
 	lookup.values.fill(0, 0, length);
 	return totals;
+}
+
+/** Like {@link chosenSums}, in a ring of at most 32 bits. */
+export function projectWords(
+	kind: keyof typeof SHAPES,
+	seed32: Uint8Array,
+	vectors: readonly ReadWords[],
+	modulusBits: number,
+	length: number,
+	before: number,
+): Uint32Array[] {
+	const mask = modulusBits === 32 ? -1 : 2 ** modulusBits - 1;
+	return chosenSums(kind, seed32, vectors, length, before).map((sums) => sums.map((sum) => sum & mask));
 }

@@ -1,13 +1,7 @@
 /** Aggregated range proofs for Pedersen commitments (Bulletproofs: Buenz et al. 2018). */
 import { integerOf } from "../encoding/littleEndian.ts";
 import { type Element, ORDER, type Scalar } from "../primitives/ristretto255.ts";
-import {
-	positionsFor,
-	proveQuadratic,
-	quadraticProofBytes,
-	type Statement,
-	verifyQuadratic,
-} from "./quadraticProof.ts";
+import { positionsFor, proveQuadratic, type Statement, verifyQuadratic } from "./quadraticProof.ts";
 import { Equations } from "./relation.ts";
 import type { Transcript } from "./transcript.ts";
 import { Verification } from "./verification.ts";
@@ -21,7 +15,6 @@ interface RangeStatement {
 
 /**
  * @param openings the openings of the commitments (commitment.ts), in order
- * @returns {@link rangeProofBytes} bytes
  * @throws AlthingError `crypto.bad_value` for a value out of range
  */
 export function proveRange(
@@ -54,10 +47,6 @@ export function verifyRange(
 	const verification = new Verification();
 	verifyQuadratic(verification, quadraticStatement(statement, positions), positions, proof, commitments);
 	return verification.holds();
-}
-
-export function rangeProofBytes(bits: number, commitments: number): number {
-	return quadraticProofBytes(positionsFor(bits * commitments));
 }
 
 function quadraticStatement(

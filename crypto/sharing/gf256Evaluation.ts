@@ -1,6 +1,8 @@
 /** Binds gf256Evaluation.wat, one instance per thread. Calls are synchronous, so they never overlap. */
+
 import { GF256_EVALUATION_KERNEL } from "../kernels/gf256EvaluationBytes.ts";
 import { type WasmGlobal, wasmInstance } from "../kernels/wasmModule.ts";
+import { once } from "../once.ts";
 
 interface WasmExports {
 	readonly memory: { readonly buffer: ArrayBuffer };
@@ -21,13 +23,8 @@ export interface Gf256Evaluation extends Pick<WasmExports, "evaluate" | "combine
 	readonly coefficients: Uint8Array;
 }
 
-let instance: Gf256Evaluation | undefined;
-
 /** Returns this thread's instance, creating it on first use. */
-export function gf256Evaluation(): Gf256Evaluation {
-	instance ??= instantiate();
-	return instance;
-}
+export const gf256Evaluation = once<Gf256Evaluation>(instantiate);
 
 function instantiate(): Gf256Evaluation {
 	const wasm = wasmInstance<WasmExports>(GF256_EVALUATION_KERNEL);

@@ -651,7 +651,7 @@ function withSuffix(name: string, suffix: string): string {
 	return `${name.slice(0, MAX_NAME_CHARACTERS - suffix.length)}${suffix}`;
 }
 
-function isoTime(ms: number): string {
+export function isoTime(ms: number): string {
 	return new Date(ms).toISOString();
 }
 

@@ -2,7 +2,9 @@
  * The message format between node and trainer: a safetensors file (https://huggingface.co/docs/safetensors)
  * with raw arrays as tensors, and all other fields as JSON strings in its metadata.
  */
+
 import { z } from "zod";
+import { parseJson } from "#src/json.ts";
 import { AlthingError } from "../../crypto/error.ts";
 import { sizeOf } from "../../src/learning/shapes.ts";
 import type { TrainerMessage } from "../../src/techniques/training/local/trainerMessage.ts";
@@ -80,11 +82,7 @@ export function unpackMessage(body: Uint8Array): TrainerMessage {
 }
 
 function jsonOf(text: string): unknown {
-	try {
-		return JSON.parse(text);
-	} catch (cause) {
-		throw badMessage("it contains invalid JSON", cause);
-	}
+	return parseJson(text, (cause) => badMessage("it contains invalid JSON", cause));
 }
 
 function badMessage(why: string, cause?: unknown): AlthingError {

@@ -1,10 +1,9 @@
 /** Write-ahead records of the job agreement protocol. */
 import { z } from "zod";
-import { decodeCanonical, encodeCanonical } from "../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../crypto/error.ts";
+import { encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import type { PeerId } from "../contract.ts";
 import { keptSchema } from "../decision/index.ts";
-import { bytes } from "../wire.ts";
+import { bytes, decodeRecord } from "../wire.ts";
 import {
 	abortSchema,
 	type JobProposal,
@@ -55,11 +54,7 @@ export function encodeWriteAhead(writeAhead: AgreementWriteAhead): Uint8Array {
 
 /** @throws AlthingError `agreement.bad_record`, because continuing without a record could contradict it */
 export function decodeWriteAhead(record: Uint8Array): AgreementWriteAhead {
-	const parsed = writeAheadSchema.safeParse(decodeCanonical(record, record.length));
-	if (parsed.success) return parsed.data;
-	throw new AlthingError("agreement.bad_record", "a journal record of a proposed job cannot be read", {
-		issue: parsed.error.issues[0]?.message,
-	});
+	return decodeRecord("agreement.bad_record", "a proposed job", writeAheadSchema, record);
 }
 
 /**

@@ -1,11 +1,10 @@
 /** Write-ahead records of a gossip job: the current round's state, and each model before its release. */
 import { z } from "zod";
-import { decodeCanonical, encodeCanonical, toHex } from "../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../crypto/error.ts";
+import { encodeCanonical, toHex } from "../../crypto/encoding/cbor.ts";
 import { sha256 } from "../../crypto/primitives/hash.ts";
 import type { PersistedStep } from "../contract.ts";
 import type { ReleaseReader } from "../releaseReader.ts";
-import { hashBytes } from "../wire.ts";
+import { decodeRecord, hashBytes } from "../wire.ts";
 
 const writeAheadSchema = z.discriminatedUnion("kind", [
 	/** The state that a round starts from. */
@@ -26,11 +25,7 @@ export function releases(round: number, model: Uint8Array): PersistedStep {
 
 /** @throws AlthingError `gossip.bad_record` when a journal record is not one of this protocol's. */
 export function decodeWriteAhead(record: Uint8Array): GossipWriteAhead {
-	const parsed = writeAheadSchema.safeParse(decodeCanonical(record));
-	if (parsed.success) return parsed.data;
-	throw new AlthingError("gossip.bad_record", "a journal record of a gossip job cannot be read", {
-		issue: parsed.error.issues[0]?.message,
-	});
+	return decodeRecord("gossip.bad_record", "a gossip job", writeAheadSchema, record);
 }
 
 /** A node's recovered position: its round and the hashes of its state and released model. */

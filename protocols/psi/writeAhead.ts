@@ -3,10 +3,9 @@
  * then the end of the job.
  */
 import { z } from "zod";
-import { decodeCanonical, encodeCanonical } from "../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../crypto/error.ts";
+import { encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import type { ReleaseReader } from "../releaseReader.ts";
-import { hashBytes } from "../wire.ts";
+import { decodeRecord, hashBytes } from "../wire.ts";
 
 export const learnedSchema = z.strictObject({
 	/** The size of the intersection. With noise, it may be negative. */
@@ -70,7 +69,7 @@ export function standingIn(records: readonly Uint8Array[]): Standing {
 	let learned: Learned | undefined;
 	let isComplete = false;
 	for (const record of records) {
-		const writeAhead = decodeWriteAhead(record);
+		const writeAhead = decodeRecord("psi.bad_record", "a set intersection", writeAheadSchema, record);
 		if (writeAhead.kind === "answered") {
 			answered++;
 			exchange = writeAhead.exchange;
@@ -87,14 +86,8 @@ export function standingIn(records: readonly Uint8Array[]): Standing {
 /** Reads the answers that this node paid for. */
 export function answerReleases(): ReleaseReader {
 	return (record) => {
-		const writeAhead = decodeWriteAhead(record);
+		const writeAhead = decodeRecord("psi.bad_record", "a set intersection", writeAheadSchema, record);
 		const attempt = writeAhead.kind === "complete" ? undefined : writeAhead.attempt;
 		return attempt === undefined ? undefined : { round: 0, attempt, isPrivate: true };
 	};
-}
-
-function decodeWriteAhead(record: Uint8Array): PsiWriteAhead {
-	const parsed = writeAheadSchema.safeParse(decodeCanonical(record));
-	if (parsed.success) return parsed.data;
-	throw new AlthingError("psi.bad_record", "a journal record of a set intersection cannot be read");
 }

@@ -1,12 +1,11 @@
 /** The training protocol's write-ahead records. Each is durable before any message that depends on it. */
 import { z } from "zod";
 import type { ByteParts } from "../../crypto/encoding/byteParts.ts";
-import { decodeCanonical, encodeCanonical } from "../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../crypto/error.ts";
+import { encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { sumRecordSchema } from "../aggregation/index.ts";
 import type { PersistedStep } from "../contract.ts";
 import { quorumCertificateSchema } from "../decision/index.ts";
-import { hashBytes } from "../wire.ts";
+import { decodeRecord, hashBytes } from "../wire.ts";
 import { certifiedResultSchema } from "./certified.ts";
 import { roundResultSchema } from "./result.ts";
 
@@ -52,11 +51,5 @@ export function encodeWriteAhead(writeAhead: TrainingWriteAhead, blob?: BytePart
 
 /** @throws AlthingError `training.bad_record` if the record does not belong to this protocol */
 export function decodeWriteAhead(record: Uint8Array): TrainingWriteAhead {
-	const parsed = writeAheadSchema.safeParse(decodeCanonical(record, record.length));
-	if (!parsed.success) {
-		throw new AlthingError("training.bad_record", "a journal record of a training job cannot be read", {
-			issue: parsed.error.issues[0]?.message,
-		});
-	}
-	return parsed.data;
+	return decodeRecord("training.bad_record", "a training job", writeAheadSchema, record);
 }

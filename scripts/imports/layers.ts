@@ -10,6 +10,7 @@ export const LAYERS: Readonly<Record<string, readonly (readonly string[])[]>> = 
 		[
 			"yaml",
 			"csv.ts",
+			"json.ts",
 			"resources.ts",
 			"shell.ts",
 			"uninterrupted.ts",

@@ -176,7 +176,7 @@ export const TRUSTED: readonly TrustedPart[] = [
 		duty: "Persists before it sends, sends only released values, and settles charges, also after a restart.",
 		paths: [
 			...under("node/", "jobs/ machineDriver postponedWork workers/ daemon/ api/oneAtATime api/clock"),
-			...under("src/", "resources uninterrupted"),
+			...under("src/", "json resources uninterrupted"),
 		],
 	},
 	{

@@ -93,9 +93,9 @@ function errorCodes(source: string): string[] {
 	const constants = new Map(
 		[...source.matchAll(/const ([A-Z_]+) = ("[^"]+")/g)].map(([, name, value = ""]) => [name, value]),
 	);
-	const firstArguments = [...source.matchAll(/new (?:AlthingError|StoreFailure)\(\s*([^,]+),/g)].map(
-		([, argument = ""]) => constants.get(argument) ?? argument,
-	);
+	const firstArguments = [
+		...source.matchAll(/(?:new AlthingError|new StoreFailure|\bdecodeRecord)\(\s*([^,]+),/g),
+	].map(([, argument = ""]) => constants.get(argument) ?? argument);
 	const refusals = source.match(/createRefusal\(\s*"[^"]+"/g) ?? [];
 	const mapped = source.match(/"[a-z_.]+": (exitCodes\.|EXIT\.|[45]\d\d,)/g) ?? [];
 	const found = new Set([

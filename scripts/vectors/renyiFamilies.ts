@@ -15,7 +15,7 @@ import {
 	truncatedNegativeBinomialGamma,
 } from "../../src/privacy/accounting/rdp/repeatAndSelect.ts";
 import { curveOf, epsilonFromRdp } from "../../src/privacy/accounting/rdp.ts";
-import { zcdpEpsilon, zcdpRho } from "../../src/privacy/accounting/zcdp.ts";
+import { zcdpEpsilon } from "../../src/privacy/accounting/zcdp.ts";
 import { withoutReplacementRdp } from "./accounting/withoutReplacement.ts";
 import { type Family, type Figures, family } from "./family.ts";
 import { LIBRARY_ORDERS } from "./libraryOrders.ts";
@@ -154,6 +154,17 @@ export const renyiFamilies: Readonly<Record<string, Family>> = {
 		naive: rho + 2 * Math.sqrt(-rho * Math.log(delta)),
 	})),
 	zcdp_rho: family({ epsilon: number, delta: number }, ({ epsilon, delta }) => ({
-		rho: zcdpRho(epsilon, delta),
+		rho: findRho(epsilon, delta),
 	})),
 };
+
+/** Inverts the conversion to epsilon by bisection. */
+function findRho(epsilon: number, delta: number): number {
+	let [low, high] = [0, epsilon + 1];
+	for (let step = 0; step < 100; step++) {
+		const middle = (low + high) / 2;
+		if (zcdpEpsilon(middle, delta) > epsilon) high = middle;
+		else low = middle;
+	}
+	return low;
+}

@@ -5,13 +5,8 @@
  */
 
 import type { z } from "zod";
-import type { ControlState, Law } from "../audit/declarations/laws.ts";
+import type { Law } from "../audit/declarations/laws.ts";
 import type * as schemas from "./assessmentSchema.ts";
-
-/** Returns the display text of a state. */
-export function stateText(state: ControlState): string {
-	return state.replaceAll("_", " ");
-}
 
 export type Assessment = z.infer<typeof schemas.assessmentView>;
 export type Scope = Assessment["scope"];

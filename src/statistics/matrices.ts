@@ -146,3 +146,13 @@ export function invertPositiveDefinite(symmetric: Float64Array, tolerance = 0): 
 export function addScaled(sum: Float64Array, vector: ArrayLike<number>, factor: number): void {
 	for (let i = 0; i < sum.length; i++) sum[i]! += factor * vector[i]!;
 }
+
+/** Returns from + share × direction. */
+export function moveAlong(from: Float64Array, direction: Float64Array, share: number): Float64Array {
+	return from.map((value, j) => value + share * direction[j]!);
+}
+
+/** Returns the mean of each element. */
+export function averageVectors(vectors: readonly Float64Array[]): Float64Array {
+	return vectors[0]!.map((_, i) => vectors.reduce((sum, vector) => sum + vector[i]!, 0) / vectors.length);
+}

@@ -4,6 +4,7 @@
  * and cost about a quarter of one library call per point. Only PSI uses them; key agreement and signatures
  * use node:crypto.
  */
+
 import { AlthingError } from "../../error.ts";
 import { CURVE25519_KERNEL, UNFUSED_CURVE25519_KERNEL } from "../../kernels/curve25519Bytes.ts";
 import {
@@ -12,6 +13,7 @@ import {
 	type WasmKernel,
 	wasmInstance,
 } from "../../kernels/wasmModule.ts";
+import { once } from "../../once.ts";
 
 /** The size of a little-endian u coordinate, group element or scalar. */
 export const POINT_BYTES = 32;
@@ -151,10 +153,5 @@ export function curveBuilds(): readonly [WasmKernel, ...WasmKernel[]] {
 	return isFused ? [CURVE25519_KERNEL, UNFUSED_CURVE25519_KERNEL] : [UNFUSED_CURVE25519_KERNEL];
 }
 
-let opened: Curve25519 | undefined;
-
 /** This thread's instance of the faster build. @throws AlthingError `crypto.self_test_failed` */
-export function openCurve25519(): Curve25519 {
-	opened ??= new Curve25519(curveBuilds()[0]);
-	return opened;
-}
+export const openCurve25519 = once<Curve25519>(() => new Curve25519(curveBuilds()[0]));

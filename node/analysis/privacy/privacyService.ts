@@ -23,6 +23,7 @@ import { actorOf, type CallContext } from "../../api/call.ts";
 import type { AuditLog } from "../../api/compliance/auditLog.ts";
 import { noDataset } from "../../api/data/datasets.ts";
 import type { PrivacyService } from "../../api/data/privacy.ts";
+import { isoTime } from "../../budget/budgets.ts";
 import { dataUsed } from "../../data/auditEntries.ts";
 import type { RegisteredDataset } from "../../data/datasets.ts";
 import { publicSizes } from "../../data/publicSize.ts";
@@ -302,10 +303,6 @@ function withRoom(spec: ResolvedJobSpec, records: number): ResolvedJobSpec {
 	if (privacy.mechanism !== "distributed_gaussian" || privacy.unit === "client") return spec;
 	const expectedBatch = Math.max(training.expectedBatch ?? 1, records * (privacy.samplingRate ?? 1));
 	return { ...spec, training: { ...training, expectedBatch } };
-}
-
-function isoTime(atMs: number): string {
-	return new Date(atMs).toISOString();
 }
 
 function notInMemory(name: string): AlthingError {

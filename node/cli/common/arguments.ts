@@ -69,7 +69,6 @@ export function headerLineOption(): Option {
 	).argParser(parseInteger);
 }
 
-/** Returns the `--sites-per-person` option, shared by queries, evaluations and planning. */
 export function purposeOption(): Option {
 	return new Option(
 		"--purpose <text>",

@@ -2,15 +2,15 @@
 
 import { CONTROL_STATES } from "#src/audit/declarations/laws.ts";
 import { actorText } from "#src/compliance/actorText.ts";
-import {
-	type Assessment,
-	type AttestationResult,
-	type CheckResult,
-	type ControlResult,
-	type LawResult,
-	stateText,
+import type {
+	Assessment,
+	AttestationResult,
+	CheckResult,
+	ControlResult,
+	LawResult,
 } from "#src/compliance/assessment.ts";
 import { counted } from "#src/compliance/sentences.ts";
+import { inWords } from "#src/jobs/results/presentation.ts";
 import { fields, printable, table, timeText } from "../common/text.ts";
 
 type Heading = (text: string) => string;
@@ -27,11 +27,11 @@ export function assessmentText(assessment: Assessment, heading: Heading): string
 
 function lawText({ title, result, counts, controls }: LawResult, heading: Heading): string {
 	const summary = CONTROL_STATES.filter((state) => counts[state] > 0).map(
-		(state) => `${stateText(state)}: ${counts[state]}`,
+		(state) => `${inWords(state)}: ${counts[state]}`,
 	);
 	const rows = controls.map(({ id, state, title, checks, attestations }) => [
 		id,
-		stateText(state),
+		inWords(state),
 		...[
 			checks.map(({ outcome }) => outcome === "passed"),
 			attestations.map(({ standing }) => standing === "valid"),
@@ -47,7 +47,7 @@ export function controlText(control: ControlResult): string {
 	const { id, title, state, references, requirement, appliesWhen, notes, exclusion } = control;
 	const head = givenFields({
 		[id]: title,
-		state: stateText(state),
+		state: inWords(state),
 		because: exclusion && `${exclusion.reason} (${actorText(exclusion.by)}, entry ${exclusion.entry})`,
 		law: references.map(({ provision }) => provision).join(", "),
 		requires: requirement,

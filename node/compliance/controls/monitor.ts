@@ -10,9 +10,10 @@ import type { Entry } from "#src/audit/entry.ts";
 import { type FrontierState, rootOfSubtrees } from "#src/audit/tree/frontier.ts";
 import { frontierAt } from "#src/audit/tree/proofs.ts";
 import { assessEvidence } from "#src/compliance/assess.ts";
-import { type Assessment, type Scope, stateText } from "#src/compliance/assessment.ts";
+import type { Assessment, Scope } from "#src/compliance/assessment.ts";
 import { nextDeadlineMs } from "#src/compliance/evidence/deadlines.ts";
 import { Evidence, type EvidenceState } from "#src/compliance/evidence/evidence.ts";
+import { inWords } from "#src/jobs/results/presentation.ts";
 import { isEnd } from "../../api/jobs/jobEnds.ts";
 import type { JobState } from "../../api/jobs/jobs.ts";
 import { oneAtATime } from "../../api/oneAtATime.ts";
@@ -162,7 +163,7 @@ export class Monitor {
 				control: id,
 				state,
 				before: this.#told[id] ?? "too_little_evidence",
-				message: `${id} (${title}): ${stateText(state)}`,
+				message: `${id} (${title}): ${inWords(state)}`,
 			}))
 			.filter(({ state, before }) => state !== before);
 		if (changes.length === 0) return;

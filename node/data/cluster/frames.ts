@@ -2,8 +2,10 @@
  * The framing on the pipes from the node to its Ray driver, and from a Ray worker to its map process: two big-endian
  * 32-bit lengths, a JSON header, and a sealed body. rayDriver.py has the other half.
  */
+
 import type { Writable } from "node:stream";
 import { AlthingError } from "#crypto/error.ts";
+import { parseJson } from "#src/json.ts";
 
 export const MAX_BODY_BYTES = 2 ** 30;
 const MAX_HEADER_BYTES = 2 ** 22;
@@ -37,21 +39,13 @@ export async function* framesOf(pipe: AsyncIterable<Uint8Array>): AsyncIterable<
 			const bodyStart = PREFIX_BYTES + headerBytes;
 			neededBytes = bodyStart + bodyBytes;
 			if (heldBytes < neededBytes) break;
-			const header = parsed(held.toString("utf8", PREFIX_BYTES, bodyStart));
+			const header = parseJson(held.toString("utf8", PREFIX_BYTES, bodyStart), malformed);
 			yield { header, body: held.subarray(bodyStart, neededBytes) };
 			chunks = [Buffer.from(held.subarray(neededBytes))];
 			[heldBytes, neededBytes] = [heldBytes - neededBytes, PREFIX_BYTES];
 		}
 	}
 	if (heldBytes > 0) throw malformed();
-}
-
-function parsed(text: string): unknown {
-	try {
-		return JSON.parse(text);
-	} catch {
-		throw malformed();
-	}
 }
 
 export function malformed(): AlthingError {

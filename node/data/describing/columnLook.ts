@@ -21,7 +21,7 @@ import {
 	valuesAmong,
 } from "./distinctValues.ts";
 import { isRepeatedId } from "./repeatedIds.ts";
-import { type CodeLook, cyclesIn, numberCodesIn, textCodesIn } from "./richLooks.ts";
+import { type CodeLook, cyclesIn, numberCodesIn, recordsOf, textCodesIn } from "./richLooks.ts";
 
 export interface ColumnLook {
 	readonly name: string;
@@ -75,7 +75,7 @@ export function durationLook(name: string, hasGaps: boolean): ColumnLook {
 export function lookOf(name: string, cells: ReadonlyMap<string, number>, decimal?: DecimalMark): ColumnLook {
 	const present = [...cells].filter(([text]) => !isMissingWord(normalText(text)));
 	const texts = present.map(([text]) => text);
-	const records = rowsIn(present);
+	const records = recordsOf(present);
 	const look = { name, hasGaps: present.length < cells.size, isMeasured: false };
 	if (texts.length === 0) return { ...look, kind: "category" };
 	if (isRepeatedId(name, cells)) return { ...look, kind: "names", isRepeatedId: true };
@@ -109,7 +109,7 @@ export function lookOf(name: string, cells: ReadonlyMap<string, number>, decimal
 		),
 	];
 	const strayRows = readers.map(({ read }) =>
-		rowsIn(present.filter(([text]) => !Number.isFinite(read(text)))),
+		recordsOf(present.filter(([text]) => !Number.isFinite(read(text)))),
 	);
 	const reader = readers[strayRows.indexOf(Math.min(...strayRows))]!;
 	const { kind, read } = reader;
@@ -123,10 +123,10 @@ export function lookOf(name: string, cells: ReadonlyMap<string, number>, decimal
 		isBeyondLimit(text) ? "limits" : "others",
 	);
 	const forms = {
-		numbers: kind === "number" ? rowsIn(readable) : 0,
-		dates: kind === "date" ? rowsIn(readable) : 0,
-		limits: rowsIn(limits),
-		texts: rowsIn(others),
+		numbers: kind === "number" ? recordsOf(readable) : 0,
+		dates: kind === "date" ? recordsOf(readable) : 0,
+		limits: recordsOf(limits),
+		texts: recordsOf(others),
 		isMeasured,
 	};
 	if (inferKind(forms, allowedStrayShare(name, forms, others)) !== "text") {
@@ -156,10 +156,6 @@ function likelyCodeIn(cells: Counts, read: CellCode): string | undefined {
 	const search = new CodeSearch();
 	for (const [text, count] of cells) search.add(read(text), count);
 	return search.codes;
-}
-
-function rowsIn(cells: Counts): number {
-	return cells.reduce((sum, [, count]) => sum + count, 0);
 }
 
 function allowedStrayShare(name: string, { dates, isMeasured }: CellForms, strays: Counts): number {

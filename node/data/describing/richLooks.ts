@@ -81,6 +81,6 @@ export function withServedCodes<Look extends { name: string; kind: string; codes
 	return looks.map((look) => (look.codes && !kept.has(look.name) ? { ...look, codes: undefined } : look));
 }
 
-function recordsOf(cells: Cells): number {
+export function recordsOf(cells: Cells): number {
 	return cells.reduce((sum, [, records]) => sum + records, 0);
 }

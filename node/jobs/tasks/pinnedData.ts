@@ -2,10 +2,12 @@
  * Binds a job to the records of its first contribution. If a dataset were replaced between two sums over the same
  * participants, their difference would reveal the changed records, and the result would mix two datasets.
  */
+
 import { z } from "zod";
 import { toHex } from "#crypto/encoding/cbor.ts";
 import { AlthingError } from "#crypto/error.ts";
 import { hashFields } from "#crypto/primitives/hash.ts";
+import { sortKeys } from "#src/json.ts";
 import { locationOf, type RegisteredDataset } from "../../data/registered.ts";
 import { defineCollection } from "../../store/collection.ts";
 import type { Store } from "../../store/index.ts";
@@ -60,12 +62,6 @@ async function matchesPin(store: Pick<Store, "collection">, jobId: string, diges
 function digestOf(dataset: RegisteredDataset): string {
 	const { content, fingerprint, addedAt } = dataset;
 	const { mapping, formats } = locationOf(dataset) ?? {};
-	const read = JSON.stringify([content ?? addedAt, fingerprint, mapping, formats], withSortedKeys);
+	const read = JSON.stringify([content ?? addedAt, fingerprint, mapping, formats], sortKeys);
 	return toHex(hashFields("althing/job-dataset/1", read));
-}
-
-/** The store may return an object's keys in another order. */
-function withSortedKeys(_key: string, value: unknown): unknown {
-	if (typeof value !== "object" || value === null || Array.isArray(value)) return value;
-	return Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1)));
 }

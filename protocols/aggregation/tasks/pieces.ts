@@ -16,7 +16,8 @@ import {
 	unpackRing,
 } from "#crypto/masking/ringPacking.ts";
 import { projectEachPacked, projectRing } from "#crypto/masking/ringProjection.ts";
-import { projectSigns, projectSignsOfEach } from "#crypto/masking/signProjection.ts";
+import { projectSigns } from "#crypto/masking/signProjection.ts";
+import { projectWords } from "#crypto/masking/subsetLookup.ts";
 import { isSumOf } from "#crypto/masking/sumCheck.ts";
 import { addWide, WIDE_BITS, wordCount } from "#crypto/masking/wideRing.ts";
 import { sha256 } from "#crypto/primitives/hash.ts";
@@ -232,7 +233,7 @@ function projectedTogether(piece: ProjectPiece): Uint32Array[] | undefined {
 		...packed.map((part) => packedWords(part, modulusBits, count)),
 		...keys.map((key) => maskWords(key, modulusBits, first)),
 	];
-	return projectSignsOfEach(rows.seed, vectors, modulusBits, coordinates, first);
+	return projectWords("signs", rows.seed, vectors, modulusBits, coordinates, first);
 }
 
 /** Projects one vector at a time, because expanding all masks together would take many times the piece's memory. */

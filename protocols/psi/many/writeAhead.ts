@@ -1,8 +1,7 @@
 /** The write-ahead records of multi-party PSI. */
 import { z } from "zod";
-import { decodeCanonical, encodeCanonical, toHex } from "#crypto/encoding/cbor.ts";
-import { AlthingError } from "#crypto/error.ts";
-import { bytesUpTo, hashBytes } from "../../wire.ts";
+import { encodeCanonical, toHex } from "#crypto/encoding/cbor.ts";
+import { bytesUpTo, decodeRecord, hashBytes } from "../../wire.ts";
 import { type Learned, learnedSchema } from "../writeAhead.ts";
 
 const writeAheadSchema = z.discriminatedUnion("kind", [
@@ -51,7 +50,9 @@ export function standingIn(records: readonly Uint8Array[]): Standing {
 	let common: Uint8Array | undefined;
 	let learned: Learned | undefined;
 	let isOver = false;
-	for (const writeAhead of records.map(decodeWriteAhead)) {
+	for (const writeAhead of records.map((record) =>
+		decodeRecord("psi.bad_record", "a set intersection", writeAheadSchema, record),
+	)) {
 		if (writeAhead.kind === "answered") answers.push(writeAhead.attempt);
 		else if (writeAhead.kind === "began") sessions.push(writeAhead.restarted);
 		else if (writeAhead.kind === "found") common = writeAhead.common;
@@ -74,7 +75,7 @@ export function standingIn(records: readonly Uint8Array[]): Standing {
  */
 export function recordsOfPart(records: readonly Uint8Array[], hub: number): readonly Uint8Array[] {
 	return records
-		.map(decodeWriteAhead)
+		.map((record) => decodeRecord("psi.bad_record", "a set intersection", writeAheadSchema, record))
 		.flatMap((writeAhead) =>
 			writeAhead.kind === "part" && writeAhead.hub === hub ? [writeAhead.record] : [],
 		);
@@ -86,14 +87,8 @@ export function recordsOfPart(records: readonly Uint8Array[], hub: number): read
  */
 export function blobsNeeded(records: readonly Uint8Array[]): readonly string[] {
 	return records.flatMap((record) => {
-		const writeAhead = decodeWriteAhead(record);
+		const writeAhead = decodeRecord("psi.bad_record", "a set intersection", writeAheadSchema, record);
 		if (writeAhead.kind === "part") return blobsNeeded([writeAhead.record]);
 		return writeAhead.kind === "found" ? [toHex(writeAhead.common)] : [];
 	});
-}
-
-function decodeWriteAhead(record: Uint8Array): ManyWriteAhead {
-	const parsed = writeAheadSchema.safeParse(decodeCanonical(record));
-	if (parsed.success) return parsed.data;
-	throw new AlthingError("psi.bad_record", "a journal record of a set intersection cannot be read");
 }

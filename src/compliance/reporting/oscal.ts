@@ -5,7 +5,8 @@
  */
 
 import { createHash } from "node:crypto";
-import { type ControlResult, type EntryRange, type LawResult, stateText } from "../assessment.ts";
+import { inWords } from "../../jobs/results/presentation.ts";
+import type { ControlResult, EntryRange, LawResult } from "../assessment.ts";
 import { NAMESPACE, type Report, titleOf } from "./report.ts";
 import { filingText } from "./sections/controls.ts";
 
@@ -68,7 +69,7 @@ function resultOf(report: Report, { law, title, lawStatus, catalogVersion, contr
 	const assessed = controls.flatMap((control) => {
 		if (control.state === "not_applicable") return [];
 		const observations = observationsOf(report, control);
-		const status = { ...STATUS[control.state], remarks: stateText(control.state) };
+		const status = { ...STATUS[control.state], remarks: inWords(control.state) };
 		const finding = {
 			uuid: uuidOf(report, control.id),
 			title: control.title,

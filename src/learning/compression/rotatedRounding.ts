@@ -5,8 +5,10 @@
  * blocks that take their values from the whole vector. Here it runs in single precision (hadamard.wat) and in the memory of
  * the integers, so no privacy bound may rest on it. Its relative error is below {@link SINGLE_ROTATION_ERROR}.
  */
+
 import { wasmInstance } from "#crypto/kernels/wasmModule.ts";
 import { applyMasks } from "#crypto/masking/maskStream.ts";
+import { once } from "#crypto/once.ts";
 import { hashFields } from "#crypto/primitives/hash.ts";
 import type { FillWords } from "../../privacy/samplers/randomWords.ts";
 import type { Values } from "../../privacy/values.ts";
@@ -133,12 +135,7 @@ function addLanes(checksums: Uint32Array): Uint32Array {
 	);
 }
 
-let kernel: ReturnType<typeof instantiate> | undefined;
-
-function loadKernel(): ReturnType<typeof instantiate> {
-	kernel ??= instantiate();
-	return kernel;
-}
+const loadKernel = once<ReturnType<typeof instantiate>>(instantiate);
 
 /** hadamard.wat documents the addresses. */
 function instantiate() {

@@ -1,4 +1,5 @@
 /** What `bucketOfText` (data/features/buckets.ts) does to each character, as tables for an exported graph. */
+import { once } from "#crypto/once.ts";
 import { foldedText } from "../../data/features/buckets.ts";
 
 /**
@@ -37,12 +38,7 @@ export interface CharacterTables {
 	readonly lastRanks: ReadonlyMap<string, number>;
 }
 
-let tables: CharacterTables | undefined;
-
-export function characterTables(): CharacterTables {
-	tables ??= tablesOf(listAffectedCharacters());
-	return tables;
-}
+export const characterTables = once<CharacterTables>(() => tablesOf(listAffectedCharacters()));
 
 /** Returns the settled characters that a table may list. Whole blocks are tested first, because most hold none. */
 function listAffectedCharacters(): string[] {

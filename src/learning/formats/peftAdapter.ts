@@ -2,7 +2,9 @@
  * A trainer's PEFT adapter (https://huggingface.co/docs/peft/developer_guides/checkpoint): how a job describes it, and the
  * two files that `PeftModel.from_pretrained` loads.
  */
+
 import { z } from "zod";
+import { sortKeys } from "../../json.ts";
 import { parameterLayout } from "../model.ts";
 import { type DescribedRecords, rehearsalMark } from "./describedRecords.ts";
 import { writeSafetensors } from "./safetensors.ts";
@@ -65,11 +67,6 @@ export type PeftAdapter = z.infer<typeof peftAdapterSchema>;
 export function writeAdapterConfig({ config, baseModel }: PeftAdapter): string {
 	const settings = { ...config, base_model_name_or_path: baseModel ?? null, inference_mode: true };
 	return `${JSON.stringify(settings, sortKeys, 2)}\n`;
-}
-
-function sortKeys(_key: string, value: unknown): unknown {
-	if (typeof value !== "object" || value === null || Array.isArray(value)) return value;
-	return Object.fromEntries(Object.entries(value).sort(([one], [other]) => (one < other ? -1 : 1)));
 }
 
 /**

@@ -3,8 +3,10 @@
  * little-endian header length, a JSON header with each tensor's type, shape and byte range, then the data.
  * The header's metadata holds the model description, so the file is self-contained.
  */
+
 import { z } from "zod";
 import { AlthingError } from "#crypto/error.ts";
+import { parseJson } from "../../json.ts";
 import { float32AsBytes, float32FromBytes } from "../littleEndian.ts";
 import { type ParameterSlot, parameterCount, parameterLayout, parseModel } from "../model.ts";
 import { type DescribedRecords, hasRehearsalMark, rehearsalMark } from "./describedRecords.ts";
@@ -65,12 +67,12 @@ export function importSafetensors(file: Uint8Array): TrainedModel & { readonly i
 	if (headerBytes > MAX_HEADER_BYTES || 8 + headerBytes > file.length) {
 		throw invalid(`its header claims ${headerBytes} bytes`);
 	}
-	const json = parseJson(new TextDecoder().decode(file.subarray(8, 8 + headerBytes)));
+	const json = readHeaderJson(new TextDecoder().decode(file.subarray(8, 8 + headerBytes)));
 	const header = headerSchema.safeParse(json);
 	if (!header.success)
 		throw invalid(`its header is not that of an Althing model (${header.error.issues[0]?.message})`);
 	const { __metadata__: metadata, ...tensors } = header.data;
-	const model = parseModel(parseJson(metadata.model));
+	const model = parseModel(readHeaderJson(metadata.model));
 	const data = file.subarray(8 + headerBytes);
 	const layout = parameterLayout(model);
 	if (data.length !== 4 * parameterCount(model) || Object.keys(tensors).length !== layout.length) {
@@ -92,12 +94,8 @@ export function importSafetensors(file: Uint8Array): TrainedModel & { readonly i
 	};
 }
 
-function parseJson(text: string): unknown {
-	try {
-		return JSON.parse(text);
-	} catch (cause) {
-		throw invalid("its header is not JSON", cause);
-	}
+function readHeaderJson(text: string): unknown {
+	return parseJson(text, (cause) => invalid("its header is not JSON", cause));
 }
 
 function invalid(problem: string, cause?: unknown): AlthingError {

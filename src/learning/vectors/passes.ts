@@ -1,5 +1,7 @@
 /** SIMD passes over all parameters (passes.wat). As plain loops they would take a fifth of a dense step. */
+
 import { type WasmGlobal, wasmInstance } from "#crypto/kernels/wasmModule.ts";
+import { once } from "#crypto/once.ts";
 import type { Vector } from "../../privacy/values.ts";
 import { PASSES_KERNEL } from "./passesBytes.ts";
 
@@ -14,13 +16,8 @@ interface Exports {
 	descendSingles(bytes: number, rate: number): void;
 }
 
-let started: ReturnType<typeof start> | undefined;
-
 /** Returns this thread's WebAssembly instance, with buffers for one block in each precision. */
-export function passes(): ReturnType<typeof start> {
-	started ??= start();
-	return started;
-}
+export const passes = once<ReturnType<typeof start>>(start);
 
 function start() {
 	const wasm = wasmInstance<Exports>(PASSES_KERNEL);

@@ -36,17 +36,6 @@ export function zcdpDelta(rho: number, epsilon: number): number {
 }
 
 /**
- * Returns the largest rho for which rho-zCDP implies (epsilon, delta)-DP.
- * @param epsilon > 0
- * @param delta in (0, 1)
- */
-export function zcdpRho(epsilon: number, delta: number): number {
-	requireDelta(delta);
-	requireEpsilon(epsilon);
-	return Math.max(0, -minimizeOverOrders((a) => (atOrder(a, -Math.log(delta)) - epsilon) / a));
-}
-
-/**
  * Returns the term that conversion at order a adds to the divergence:
  * (log(1/delta) + (a-1) log(1 - 1/a) - log a) / (a-1).
  */

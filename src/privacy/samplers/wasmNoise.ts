@@ -2,7 +2,9 @@
  * The per-thread instance of wasmNoise.wat, with its memory as typed arrays. All calls are synchronous, so
  * callers can share it, and each loads its own table.
  */
+
 import { type WasmGlobal, wasmInstance } from "#crypto/kernels/wasmModule.ts";
+import { once } from "#crypto/once.ts";
 import { WASM_NOISE_KERNEL } from "./wasmNoiseBytes.ts";
 
 interface WasmExports {
@@ -37,13 +39,8 @@ export interface WasmNoise extends Pick<WasmExports, "sample" | "encode" | "deco
 /** The top 12 bits of a word select the table column. */
 export const COLUMN_BITS = 12;
 
-let instance: WasmNoise | undefined;
-
 /** Returns this thread's instance, creating it on first use. */
-export function wasmNoise(): WasmNoise {
-	instance ??= instantiate();
-	return instance;
-}
+export const wasmNoise = once<WasmNoise>(instantiate);
 
 function instantiate(): WasmNoise {
 	const wasm = wasmInstance<WasmExports>(WASM_NOISE_KERNEL);

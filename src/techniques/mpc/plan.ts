@@ -5,6 +5,7 @@ import { thresholdAmong } from "#crypto/mpc/fields/setKeys.ts";
 import { withNames } from "../../data/features/featureColumns.ts";
 import { howToAmend } from "../../jobs/charterRule.ts";
 import type { Participation } from "../../jobs/participation.ts";
+import { sumOf } from "../../statistics/sumOf.ts";
 import { withCaveats } from "./caveats.ts";
 import { type Circuit, circuitHash, MAX_PARTIES_WITH_INTEGERS } from "./circuit.ts";
 import { committeeSize, drawCommittee } from "./committee.ts";
@@ -121,17 +122,13 @@ const MAX_ELEMENTS = 2 ** 24;
  * @throws AlthingError `job.too_many_parties`
  */
 function requireMemory(circuit: Circuit, { participants, corruption }: Participation, parties: number): void {
-	const elements = elementsOf(circuit);
+	const elements = sumOf(circuit.lengths);
 	if (elements <= MAX_ELEMENTS) return;
 	throw new AlthingError(
 		"job.too_many_parties",
 		`With ${participants} participants and up to ${corruption} corrupt, an honest majority needs ${parties} computing parties, and this program needs too much memory for that many. Propose it to fewer organizations, or train with robustness.mode: norm_bound.`,
 		{ participants, corruption, parties, elements },
 	);
-}
-
-function elementsOf({ lengths }: Circuit): number {
-	return lengths.reduce((sum, length) => sum + length, 0);
 }
 
 /**
@@ -206,7 +203,7 @@ export function withNoise(
 	return {
 		hash: circuitHash(circuit),
 		...plannedNoise(spec.privacy, who, vectors),
-		elements: elementsOf(circuit) + inputCheckElements(circuit),
+		elements: sumOf(circuit.lengths) + inputCheckElements(circuit),
 		...(circuit.parties === 2 ? betweenTwo(circuit) : { largestTurn: largestTurnOf(circuit) }),
 	};
 }

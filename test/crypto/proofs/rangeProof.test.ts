@@ -2,7 +2,8 @@ import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { addElements, IDENTITY, randomScalar } from "#crypto/primitives/ristretto255.ts";
 import { commit } from "#crypto/proofs/commitment.ts";
-import { proveRange, rangeProofBytes, verifyRange } from "#crypto/proofs/rangeProof.ts";
+import { positionsFor, quadraticProofBytes } from "#crypto/proofs/quadraticProof.ts";
+import { proveRange, verifyRange } from "#crypto/proofs/rangeProof.ts";
 import { Transcript } from "#crypto/proofs/transcript.ts";
 import { sampleSize } from "../../sampleSize.ts";
 
@@ -19,7 +20,7 @@ describe("range proofs", () => {
 			fc.property(fc.array(fc.bigInt(0n, 2n ** 20n - 1n), { minLength: 1, maxLength: 3 }), (values) => {
 				const { openings, commitments } = committed([...values, 0n, 2n ** 20n - 1n]);
 				const proof = proveRange({ transcript: transcript(), bits: 20, openings, commitments });
-				expect(proof.length).toBe(rangeProofBytes(20, commitments.length));
+				expect(proof.length).toBe(quadraticProofBytes(positionsFor(20 * commitments.length)));
 				expect(verifyRange({ transcript: transcript(), bits: 20, commitments, proof })).toBe(true);
 			}),
 			{ numRuns: sampleSize(5) },

@@ -3,7 +3,8 @@ import { expect, it } from "vitest";
 import { loadCatalogDataset } from "#node/data/catalogRecords.ts";
 import { measure } from "#src/analysis/measures.ts";
 import { runTrial } from "#src/analysis/trial.ts";
-import { parseJobSpec, resolveJobSpec } from "#src/techniques/training/job/jobSpec.ts";
+import { resolveJobSpec } from "#src/techniques/training/job/jobSpec.ts";
+import { parseJobSpec } from "../techniques/training/job/parseJob.ts";
 
 it("gives one probability a record for a softmax over two classes, as measures take it", async () => {
 	const job = parseJobSpec(readFileSync("configs/jobs/breast-cancer.yaml", "utf8"), "job");

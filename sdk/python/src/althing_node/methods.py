@@ -424,12 +424,7 @@ class AmendmentPreview(TypedDict):
     approvalsNeeded: int
 
 
-class ProposedAmendment(TypedDict):
-    differences: List[RuleChange]
-    warnings: List[str]
-    refusal: NotRequired[str]
-    charterVersion: int
-    approvalsNeeded: int
+class ProposedAmendment(AmendmentPreview):
     requestId: str
 
 
@@ -1233,12 +1228,17 @@ class RoundViewNamedMetrics(TypedDict):
     interval: NotRequired[List[float]]
 
 
-class JobCurveResultRoundsFederation(TypedDict):
+class JobCurveResultRoundsSite(TypedDict):
     evaluationLoss: NotRequired[float]
-    evaluationLossInterval: NotRequired[List[float]]
     accuracy: NotRequired[float]
-    accuracyInterval: NotRequired[List[float]]
     meanError: NotRequired[float]
+    namedMetrics: NotRequired[List[RoundViewNamedMetrics]]
+    testRecords: NotRequired[float]
+
+
+class JobCurveResultRoundsFederation(JobCurveResultRoundsSite):
+    evaluationLossInterval: NotRequired[List[float]]
+    accuracyInterval: NotRequired[List[float]]
     meanErrorInterval: NotRequired[List[float]]
     meanErrorMargin: NotRequired[float]
     tooNoisy: NotRequired[bool]
@@ -1249,7 +1249,6 @@ class JobCurveResultRoundsFederation(TypedDict):
     notMeasured: NotRequired[List[str]]
     coversSampling: NotRequired[bool]
     stoppedEarly: NotRequired[bool]
-    testRecords: NotRequired[float]
     countsPersons: NotRequired[bool]
     auc: NotRequired[float]
     aucInterval: NotRequired[List[float]]
@@ -1281,7 +1280,6 @@ class JobCurveResultRoundsFederation(TypedDict):
     meanPredictionInterval: NotRequired[List[float]]
     meanLabel: NotRequired[float]
     meanLabelInterval: NotRequired[List[float]]
-    namedMetrics: NotRequired[List[RoundViewNamedMetrics]]
 
 
 class RoundView(JobCurveResultRoundsFederation):
@@ -1521,14 +1519,6 @@ class JobRoundsResult(TypedDict):
     history: List[RoundView]
     finalEvaluation: NotRequired[RoundView]
     ownFigures: bool
-
-
-class JobCurveResultRoundsSite(TypedDict):
-    evaluationLoss: NotRequired[float]
-    accuracy: NotRequired[float]
-    meanError: NotRequired[float]
-    namedMetrics: NotRequired[List[RoundViewNamedMetrics]]
-    testRecords: NotRequired[float]
 
 
 class JobCurveResultRoundsScalars(TypedDict):
@@ -2222,14 +2212,7 @@ class CodeReview(TypedDict):
     files: List[CodeReviewFiles]
 
 
-class InboxShowResult(TypedDict):
-    id: str
-    kind: Literal["job", "continuation", "charter", "opening", "code"]
-    title: str
-    askedBy: str
-    askedAt: NotRequired[str]
-    expiresAt: NotRequired[str]
-    summary: str
+class InboxShowResult(InboxListResultRequests):
     brief: NotRequired[List[InboxShowResultBrief]]
     columns: NotRequired[List[InboxShowResultColumns]]
     derivedColumns: NotRequired[List[InboxShowResultDerivedColumns]]
@@ -2346,13 +2329,7 @@ class LocalRelease(TypedDict):
     deliveries: NotRequired[DataExtendReplace]
 
 
-class TrainPlanResult(TypedDict):
-    hash: str
-    job: dict[str, Any]
-    model: SubmittedJobPlanModel
-    reasons: List[str]
-    exact: NotRequired[Literal[True]]
-    cost: SubmittedJobPlanCost
+class TrainPlanResult(SubmittedJobPlan):
     schema: dict[str, Any]
     warnings: List[str]
 
@@ -3044,12 +3021,7 @@ class OptimizationWouldMeet(TypedDict):
     epsilon: NotRequired[float]
 
 
-class OptimizationFrontier(TypedDict):
-    samplingProbability: float
-    rounds: int
-    clippingNorm: float
-    noiseMultiplier: float
-    noiseToSignal: float
+class OptimizationFrontier(OptimizationBest):
     epsilon: float
 
 

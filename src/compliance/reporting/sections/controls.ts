@@ -1,14 +1,9 @@
 /** Report sections for one law's controls: an overview, and the evidence for each control. */
 
 import { type Block, heading, paragraph, type Section, type Text, table } from "#src/documents/blocks.ts";
+import { inWords } from "#src/jobs/results/presentation.ts";
 import { actorText } from "../../actorText.ts";
-import {
-	type AttestationResult,
-	type CheckResult,
-	type ControlResult,
-	type LawResult,
-	stateText,
-} from "../../assessment.ts";
+import type { AttestationResult, CheckResult, ControlResult, LawResult } from "../../assessment.ts";
 import { dayOf } from "../../registers/deadlines.ts";
 import { entriesText, listText, words } from "../../registers/wording.ts";
 import { gap, muted, passed, STATE_TONES } from "./marks.ts";
@@ -43,7 +38,7 @@ export function overviewSection({ law, title, catalogVersion, lawStatus, control
 					];
 					// The summary does not count the checks and attestations of an excluded control.
 					const shown = state === "not_applicable" ? ["–", "–"] : shares;
-					return [id, title, ...shown, { text: stateText(state), tone: STATE_TONES[state] }];
+					return [id, title, ...shown, { text: inWords(state), tone: STATE_TONES[state] }];
 				}),
 			),
 			paragraph(muted(`${title}, catalog ${catalogVersion}. ${lawStatus}`)),
@@ -77,7 +72,7 @@ function controlBlocks(control: ControlResult): Block[] {
 	const { id, title, state, requirement, appliesWhen, notes, exclusion, checks, attestations } = control;
 	const remarks = [`${referencesText(control)}.`, appliesWhen && `Applies when: ${appliesWhen}.`, notes];
 	return [
-		heading(`${id} ${title} (${stateText(state)})`),
+		heading(`${id} ${title} (${inWords(state)})`),
 		paragraph(requirement),
 		paragraph(muted(remarks.filter(Boolean).join(" "))),
 		exclusion === undefined

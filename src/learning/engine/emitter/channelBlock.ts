@@ -2,7 +2,9 @@
  * Detects, by a trial computation, whether ONNX Runtime has channel-blocked (NCHWc) kernels for this
  * processor.
  */
+
 import { Tensor } from "onnxruntime-node";
+import { once } from "#crypto/once.ts";
 import type { LayerOf } from "../../layers.ts";
 import { sizeOf } from "../../shapes.ts";
 import { encodeOnnxModel } from "../onnxProtobuf.ts";
@@ -30,16 +32,11 @@ const INPUTS = [
 	{ name: "kernel", shape: [2, 2, CHANNELS, CHANNELS] },
 ];
 
-let found: Promise<number | undefined> | undefined;
-
 /**
  * Returns the channel block width at which the blocked kernels exactly match the general ones, if there is
  * one.
  */
-export function channelBlock(): Promise<number | undefined> {
-	found ??= findBlock();
-	return found;
-}
+export const channelBlock = once<Promise<number | undefined>>(findBlock);
 
 async function findBlock(): Promise<number | undefined> {
 	if (process.arch !== "x64") return undefined;

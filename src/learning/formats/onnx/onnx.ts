@@ -8,7 +8,9 @@
  * The metadata holds the model description and the schema, which allows an exact import. Files from other
  * programs are imported as a chain of layers (onnxChain.ts).
  */
+
 import { boundsSchema } from "#src/data/features/featureColumns.ts";
+import { parseJson } from "#src/json.ts";
 import {
 	decodeOnnxModel,
 	encodeOnnxModel,
@@ -156,11 +158,7 @@ export function derivationInOnnx(bytes: Uint8Array): unknown {
 }
 
 function jsonOf(text: string): unknown {
-	try {
-		return JSON.parse(text);
-	} catch (cause) {
-		throw invalidOnnx("the description in its metadata is not JSON", cause);
-	}
+	return parseJson(text, (cause) => invalidOnnx("the description in its metadata is not JSON", cause));
 }
 
 function recordsOf(text: string, bounds: string | undefined): DescribedRecords {

@@ -1,5 +1,7 @@
 /** Builds a model from calibrated lanes, in the label's own unit. */
+
 import { exp, log } from "#src/statistics/elementary.ts";
+import { averageVectors } from "#src/statistics/matrices.ts";
 import { mapLeaves } from "../../trees/model/treeModel.ts";
 import type { BoostedSplinesModel } from "../model/model.ts";
 import { nestTree, unpackTree } from "../model/packedTree.ts";
@@ -20,8 +22,8 @@ export function assembleModel(setting: FitSetting, state: State, lanes: State["l
 	const { design, target, slope } = state;
 	const { loss } = lanes[0]!;
 	const layout = layOut(state);
-	const cells = average(lanes.map(({ coefficients }) => scoreCells(layout, coefficients)));
-	const shifts = average(lanes.map((lane) => lane.shifts));
+	const cells = averageVectors(lanes.map(({ coefficients }) => scoreCells(layout, coefficients)));
+	const shifts = averageVectors(lanes.map((lane) => lane.shifts));
 	const unit = loss === "squared" ? target.scale : 1;
 	const convert = (score: number) => Math.fround(limitSize(slope * unit * score, MAX_FLOAT32));
 
@@ -60,8 +62,4 @@ export function assembleModel(setting: FitSetting, state: State, lanes: State["l
 		exp(limitSize(target.logHazards[i]! + own + shifts[i]!, MAX_LOG_HAZARD)),
 	);
 	return { ...model, baseline: { times: target.times, cumulative: accumulateHazards(target, hazards) } };
-}
-
-function average(vectors: readonly Float64Array[]): Float64Array {
-	return vectors[0]!.map((_, i) => vectors.reduce((sum, vector) => sum + vector[i]!, 0) / vectors.length);
 }

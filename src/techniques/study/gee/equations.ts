@@ -8,6 +8,7 @@ import {
 	addOuterProduct,
 	dot,
 	invertLower,
+	moveAlong,
 	multiply,
 	multiplyVector,
 	packedLength,
@@ -18,14 +19,7 @@ import type { ExactSum, Steps } from "../contract/analysis.ts";
 import { contributionOf, overClusters, type Passes, type Rows } from "../mixed/clusters.ts";
 import type { Cluster } from "../mixed/clusterTerm.ts";
 import type { GlmModel } from "../regression/glmModel.ts";
-import {
-	flooredCholesky,
-	moved,
-	type Point,
-	type Solution,
-	TOLERANCE,
-	whiten,
-} from "../regression/newton.ts";
+import { flooredCholesky, type Point, type Solution, TOLERANCE, whiten } from "../regression/newton.ts";
 import { preciseSum } from "../regression/preciseSum.ts";
 import { sumSandwich } from "../regression/robustErrors.ts";
 import { geeFindings } from "./findings.ts";
@@ -100,7 +94,7 @@ export function* solveEquations(problem: GeeProblem, independent: Solution): Ste
 		const whitener = invertLower(lower);
 		const score = multiplyVector(whitener, total.slice(MOMENTS, MOMENTS + size));
 		const basis = multiply(point.basis, transpose(whitener));
-		const beta = moved(point.beta, multiplyVector(basis, score), 1);
+		const beta = moveAlong(point.beta, multiplyVector(basis, score), 1);
 
 		// The change of α is relative to the distance at which it changes the weights of the clusters.
 		const reach = Math.min(1 - correlation, Math.abs(correlation) + records / (2 * pairs));
@@ -168,7 +162,7 @@ function* sumCluster(model: GlmModel, { basis, correlation }: GeePoint): Passes<
 	const shrinkage = correlation / eigenvalue;
 	const information = sums.slice(3 + 2 * size);
 	addOuterProduct(information, terms, -shrinkage);
-	return { rows, residuals, squares, score: moved(score, terms, -shrinkage * residuals), information };
+	return { rows, residuals, squares, score: moveAlong(score, terms, -shrinkage * residuals), information };
 }
 
 interface ClusterTotals {

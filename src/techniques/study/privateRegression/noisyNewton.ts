@@ -5,7 +5,7 @@
 
 import { mapEigenvalues } from "#src/statistics/eigen.ts";
 import { pow } from "#src/statistics/elementary.ts";
-import { dot, multiplyVector, sandwich, transpose } from "#src/statistics/matrices.ts";
+import { averageVectors, dot, multiplyVector, sandwich, transpose } from "#src/statistics/matrices.ts";
 import {
 	type Curvature,
 	curvatureOf,
@@ -66,7 +66,7 @@ export function* solve(meter: Meter, problem: Problem): Noised<Solution> {
 	for (const { steps } of EARLY_STAGES) {
 		const prepared = yield* prepare(meter, problem, progress);
 		const { path, curvature } = yield* walk(problem, prepared, progress.beta, Array(steps).fill(1));
-		const beta = meanOf(path.slice(-Math.ceil(steps / 2)));
+		const beta = averageVectors(path.slice(-Math.ceil(steps / 2)));
 		progress = { ...prepared, beta, basis: whitened(progress.basis, curvature) };
 	}
 	return yield* finish(problem, yield* prepare(meter, problem, progress), progress.beta);
@@ -148,13 +148,13 @@ function* finish(problem: Problem, prepared: Prepared, from: Float64Array): Nois
 	const { path, scores, noise } = yield* walk(problem, prepared, from, rates);
 	const again = yield* stage.matrix("information", path.at(-1)!, bounds);
 	const information = {
-		matrix: meanOf([prepared.information.matrix, again.matrix]),
+		matrix: averageVectors([prepared.information.matrix, again.matrix]),
 		noise: again.noise / Math.SQRT2,
 	};
 	const curvature = penalized(problem, stage, information);
-	const step = multiplyVector(inverseOf(curvature), meanOf(scores));
+	const step = multiplyVector(inverseOf(curvature), averageVectors(scores));
 	const correction = multiplyVector(transpose(stage.basis), step);
-	const beta = meanOf(path.slice(0, -1)).map((value, index) => value + correction[index]!);
+	const beta = averageVectors(path.slice(0, -1)).map((value, index) => value + correction[index]!);
 	const variance = yield* stage.matrix("variance", path.at(-1)!, bounds);
 	const scatter = yield* stage.scatter(path.at(-1)!, bounds);
 	const sampling = scoreCovariance(variance, scatter, problem.hasUnitDispersion);
@@ -190,8 +190,4 @@ function penalized({ ridge }: Problem, { basis }: Stage, information: NoisyMatri
 	const diagonal = new Float64Array(basis.length);
 	for (const [index, value] of ridge.entries()) diagonal[index * (ridge.length + 1)] = value;
 	return curvatureOf(information, sandwich(basis, diagonal));
-}
-
-function meanOf(vectors: readonly Float64Array[]): Float64Array {
-	return vectors[0]!.map((_, at) => vectors.reduce((sum, vector) => sum + vector[at]!, 0) / vectors.length);
 }

@@ -5,6 +5,7 @@
 import {
 	dot,
 	invertLower,
+	moveAlong,
 	multiply,
 	multiplyVector,
 	packedLength,
@@ -143,7 +144,7 @@ export function* newton(problem: NewtonProblem): Steps<ExactSum, Solution> {
 	let sums = 0;
 	function* evaluateAt(share: number): Steps<ExactSum, Evaluation> {
 		if (++sums > MAX_STEPS) throw notConverged();
-		const point = { beta: moved(beta, here.step, share), basis: here.basis };
+		const point = { beta: moveAlong(beta, here.step, share), basis: here.basis };
 		return yield* evaluate(problem, point, size, `${problem.name} step ${sums}`);
 	}
 	const startRoot = inverseOf(here.basis);
@@ -154,7 +155,7 @@ export function* newton(problem: NewtonProblem): Steps<ExactSum, Solution> {
 		const error = errorIfConverged(problem, beta, here, isSlow);
 		if (error !== undefined)
 			return {
-				beta: moved(beta, here.step, 1),
+				beta: moveAlong(beta, here.step, 1),
 				basis: here.basis,
 				logLikelihood: here.logLikelihood,
 				error,
@@ -165,7 +166,7 @@ export function* newton(problem: NewtonProblem): Steps<ExactSum, Solution> {
 		if (isSlow && here.decrement < 3e-3 && shift * Math.sqrt(problem.mass) > 30 * here.decrement)
 			throw separation(problem.terms, here.step, columnNorms(startRoot));
 
-		const radius = 2 + shiftOf(moved(beta, problem.start.beta, -1));
+		const radius = 2 + shiftOf(moveAlong(beta, problem.start.beta, -1));
 		let share = problem.isQuadratic
 			? 1
 			: Math.min(1, radius / shift, shareForRareLevels(problem, beta, here.step));
@@ -179,7 +180,7 @@ export function* newton(problem: NewtonProblem): Steps<ExactSum, Solution> {
 			share /= 3;
 			next = yield* evaluateAt(share);
 		}
-		[beta, previous, here] = [moved(beta, here.step, share), here.decrement, next];
+		[beta, previous, here] = [moveAlong(beta, here.step, share), here.decrement, next];
 	}
 }
 
@@ -190,7 +191,7 @@ function isOutside({ objective }: Evaluation): boolean {
 /** Returns the least-squares solution from the sum at the start, unless the columns or the fit magnify its rounding. */
 function solveAtOnce(problem: NewtonProblem, here: Evaluation): Solution | undefined {
 	const { decrement, drift, basis } = here;
-	const beta = moved(problem.start.beta, here.step, 1);
+	const beta = moveAlong(problem.start.beta, here.step, 1);
 	const penalty = problem.penalty?.reduce((sum, value, j) => sum + value * beta[j]! * beta[j]!, 0) ?? 0;
 	const logLikelihood = here.objective + (decrement * decrement + penalty) / 2;
 
@@ -221,7 +222,7 @@ function shareForRareLevels(
  */
 export function* firstStep(problem: NewtonProblem): Steps<ExactSum, Point> {
 	const { step, basis } = yield* evaluateStart(problem);
-	return { beta: moved(problem.start.beta, step, 1), basis };
+	return { beta: moveAlong(problem.start.beta, step, 1), basis };
 }
 
 /** Measures the information at the start until it is resolved in every direction, or shows collinear columns. */
@@ -267,8 +268,8 @@ export function* evaluate(
 
 	const penalty = problem.penalty ?? new Float64Array(count);
 	const pull = penalty.map((value, j) => value * beta[j]!);
-	const score = moved(total.slice(1, 1 + count), multiplyVector(transpose(point.basis), pull), -1);
-	const information = moved(
+	const score = moveAlong(total.slice(1, 1 + count), multiplyVector(transpose(point.basis), pull), -1);
+	const information = moveAlong(
 		unpackUpper(total.slice(1 + count, end)),
 		whitenedPenalty(penalty, point.basis),
 		1,
@@ -338,11 +339,6 @@ function columnNorms(square: Float64Array): Float64Array {
 	const size = sizeOf(square);
 	const columns = transpose(square);
 	return Float64Array.from({ length: size }, (_, j) => norm(columns.subarray(j * size, (j + 1) * size)));
-}
-
-/** Returns from + share × direction. */
-export function moved(from: Float64Array, direction: Float64Array, share: number): Float64Array {
-	return from.map((value, j) => value + share * direction[j]!);
 }
 
 function norm(vector: Float64Array): number {

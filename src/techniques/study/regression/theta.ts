@@ -5,14 +5,14 @@
 import { clamp } from "#src/statistics/clamp.ts";
 import { exp } from "#src/statistics/elementary.ts";
 import { digammaMinusLog, trigammaMinusInverse } from "#src/statistics/gamma.ts";
-import { dot, multiplyVector, transpose } from "#src/statistics/matrices.ts";
+import { dot, moveAlong, multiplyVector, transpose } from "#src/statistics/matrices.ts";
 import type { ExactSum, Steps } from "../contract/analysis.ts";
 import type { Theta } from "../contract/answer.ts";
 import { together } from "../contract/composition.ts";
 import { createRefusal } from "../findings/shared.ts";
 import { buildNegativeBinomial, compareSaturated, logShiftedRatio } from "./dispersedFamilies.ts";
 import { errorUnit, evaluateModel, type GlmModel, rowReader, sumWeights, valuesAt } from "./glmModel.ts";
-import { type Evaluation, inverseOf, moved, type Point, type Solution, TOLERANCE, whiten } from "./newton.ts";
+import { type Evaluation, inverseOf, type Point, type Solution, TOLERANCE, whiten } from "./newton.ts";
 import { type PreciseTotal, preciseSum } from "./preciseSum.ts";
 
 const MAX_STEPS = 40;
@@ -114,7 +114,11 @@ function withTheta(model: GlmModel, theta: number): GlmModel {
 }
 
 function takeStep({ beta, theta, step, logStep, coefficients }: Visit, share: number): Place {
-	return { beta: moved(beta, step, share), basis: coefficients.basis, theta: theta * exp(share * logStep) };
+	return {
+		beta: moveAlong(beta, step, share),
+		basis: coefficients.basis,
+		theta: theta * exp(share * logStep),
+	};
 }
 
 /** Regresses (y − μ)² − y on μ², with and without the weights 1 / μ (Cameron and Trivedi, 1990). */
@@ -179,7 +183,7 @@ function* visit(
 		...place,
 		coefficients,
 		objective: coefficients.objective + saturated,
-		step: moved(coefficients.step, drift, logStep),
+		step: moveAlong(coefficients.step, drift, logStep),
 		logStep,
 		decrement: isConcave ? Math.sqrt(squared) : Number.POSITIVE_INFINITY,
 		rounding: coefficients.rounding + (isConcave ? (rounding * span) / Math.sqrt(curvature) : 0),

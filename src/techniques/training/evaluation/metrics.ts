@@ -3,8 +3,10 @@
  * only the noise, so they are for the true value on the held-out records, not for the population. Only +, -, *, / and square roots are used: the metrics are part
  * of a round's certified result, and every node must compute the same bits.
  */
+
 import { LOSS_BOUND } from "#src/learning/measures/quality/qualityTally.ts";
 import { Z_95 } from "#src/learning/measures/shares.ts";
+import { clamp } from "#src/statistics/clamp.ts";
 import { metricEntries, type NamedMetric } from "./namedMetrics.ts";
 
 /**
@@ -154,9 +156,9 @@ function exactMetrics(
 	{ loss, score, count }: EvaluationSums,
 	largestError: number | undefined,
 ): RoundMetrics {
-	const mean = withinUnit(score / count);
+	const mean = clamp(score / count, 0, 1);
 	return {
-		loss: LOSS_BOUND * withinUnit(loss / count),
+		loss: LOSS_BOUND * clamp(loss / count, 0, 1),
 		...(largestError === undefined ? { accuracy: mean } : { error: (1 - mean) * largestError }),
 	};
 }
@@ -191,7 +193,7 @@ export function estimateShare(
 	margin: number,
 	records = Number.POSITIVE_INFINITY,
 ): Estimate {
-	const value = withinUnit(numerator / denominator);
+	const value = clamp(numerator / denominator, 0, 1);
 	const scale = (Z_95 * Z_95) / (denominator * denominator);
 	// a p^2 - 2 b p + c <= 0
 	if (scale * denominatorVariance >= 1) return [value, 0, 1];
@@ -200,9 +202,5 @@ export function estimateShare(
 	const b = value - scale * covariance + sampling / 2;
 	const c = value * value - scale * numeratorVariance;
 	const reach = Math.sqrt(Math.max(0, b * b - a * c));
-	return [value, withinUnit((b - reach) / a - margin), withinUnit((b + reach) / a + margin)];
-}
-
-function withinUnit(value: number): number {
-	return Math.min(1, Math.max(0, value));
+	return [value, clamp((b - reach) / a - margin, 0, 1), clamp((b + reach) / a + margin, 0, 1)];
 }

@@ -10,7 +10,7 @@ import { withMiddles } from "#src/data/features/middles.ts";
 import type { DatasetSchema } from "#src/data/schema.ts";
 import { described } from "#src/jobs/keys/describedRecords.ts";
 import { selectionContradiction } from "#src/jobs/keys/selectionChoice.ts";
-import { checkSpecification, readSpecification } from "#src/jobs/specification.ts";
+import { checkSpecification } from "#src/jobs/specification.ts";
 import { metricsContradiction } from "../evaluation/namedMetrics.ts";
 import { clientMomentumOf, robustnessContradiction, weighsAlike } from "../robustness/robustnessChoice.ts";
 import { findAdapterContradiction } from "./adapterChoice.ts";
@@ -34,15 +34,6 @@ import { SURVIVAL_EVALUATION } from "./untunedJob.ts";
 
 /** A job with its schema filled in. This is what is hashed, signed and run. */
 export type ResolvedJobSpec = JobSpec & { data: { description: DatasetSchema } };
-
-/**
- * Parses a training job's file.
- * @param text the YAML (or JSON) text; `file` names it in errors.
- * @throws AlthingError `job.invalid_file` naming file, line, column, key and what is allowed, `job.invalid`
- */
-export function parseJobSpec(text: string, file: string): JobSpec {
-	return validated(readSpecification(text, file, jobFileSchema), file);
-}
 
 /**
  * Validates a new training job that arrived as an object.

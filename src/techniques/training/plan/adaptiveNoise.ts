@@ -17,6 +17,7 @@ import { composed, selfComposed } from "#src/privacy/accounting/events.ts";
 import { RdpFilter } from "#src/privacy/accounting/filter.ts";
 import { rdpOf } from "#src/privacy/accounting/rdp.ts";
 import { ROUNDING_TAIL } from "#src/privacy/stochasticRounding.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import { type ScheduledLevel, scheduledLevels } from "../job/noiseSchedule.ts";
 import type { SharedNoise } from "../job/privacyChoice.ts";
 
@@ -137,7 +138,7 @@ export function initialAllocation({ prices }: NoiseAllocation): AllocationState 
  * use the noisiest level until one is released. The allowance always covers that.
  */
 export function levelIn(state: AllocationState, round: number): number {
-	return round === roundsIn(state) ? state.level : 0;
+	return round === sumOf(state.counts) ? state.level : 0;
 }
 
 /**
@@ -153,7 +154,7 @@ export function allocationAfter(
 	const counts = [...state.counts];
 	counts[state.level]! += 1;
 	// The rounds in between were abandoned, but their sums may have been seen, so they count.
-	counts[0]! += round - roundsIn(state);
+	counts[0]! += round - sumOf(state.counts);
 	const measured = measure(state, loss);
 	const left = ALLOWANCE - spent(prices, counts);
 	const open = rounds - round - 1;
@@ -184,10 +185,6 @@ function affordable(prices: readonly number[], wanted: number, left: number, ope
 	let level = wanted;
 	while (level > 0 && prices[level]! + (open - 1) * prices[0]! > left) level -= 1;
 	return level;
-}
-
-function roundsIn({ counts }: AllocationState): number {
-	return counts.reduce((sum, each) => sum + each, 0);
 }
 
 function spent(prices: readonly number[], counts: readonly number[]): number {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { zcdpDelta, zcdpEpsilon, zcdpRho } from "#src/privacy/accounting/zcdp.ts";
+import { zcdpDelta, zcdpEpsilon } from "#src/privacy/accounting/zcdp.ts";
 import { vectors } from "../vectors.ts";
 import { epsilonOf } from "./mechanismsForTests.ts";
 
@@ -17,7 +17,7 @@ describe("zCDP", () => {
 		for (const { id, params, expected } of vectors<{ epsilon: number; delta: number }, { rho: number }>(
 			"zcdp_rho",
 		)) {
-			expect(Math.abs(zcdpRho(params.epsilon, params.delta) / expected.rho - 1), id).toBeLessThan(1e-12);
+			expect(Math.abs(zcdpEpsilon(expected.rho, params.delta) / params.epsilon - 1), id).toBeLessThan(1e-11);
 		}
 	});
 
@@ -27,7 +27,6 @@ describe("zCDP", () => {
 				const epsilon = zcdpEpsilon(rho, delta);
 				// Where delta alone covers the release, nothing is left to invert.
 				if (epsilon === 0) continue;
-				expect(zcdpRho(epsilon, delta) / rho).toBeCloseTo(1, 9);
 				expect(Math.log(zcdpDelta(rho, epsilon)) / Math.log(delta)).toBeCloseTo(1, 9);
 				expect(epsilon).toBeLessThanOrEqual(epsilonOf({ kind: "zeroConcentrated", rho }, delta));
 			}
@@ -40,7 +39,7 @@ describe("zCDP", () => {
 		expect(zcdpDelta(1e-9, 0)).toBeLessThan(4e-5);
 		expect(zcdpEpsilon(1e-9, 0.01)).toBe(0);
 		expect(() => zcdpEpsilon(1, 0)).toThrow(expect.objectContaining({ code: "privacy.bad_delta" }));
-		expect(() => zcdpRho(1, 1)).toThrow(expect.objectContaining({ code: "privacy.bad_delta" }));
+		expect(() => zcdpEpsilon(1, 1)).toThrow(expect.objectContaining({ code: "privacy.bad_delta" }));
 		expect(() => zcdpDelta(1, -1)).toThrow(expect.objectContaining({ code: "privacy.bad_epsilon" }));
 	});
 });

@@ -4,7 +4,7 @@
  * plain state, and refuses collinear or separating columns.
  */
 import { clamp } from "#src/statistics/clamp.ts";
-import { dot } from "#src/statistics/matrices.ts";
+import { dot, moveAlong } from "#src/statistics/matrices.ts";
 import { limitSize } from "../stage.ts";
 import type { SmoothLane } from "../state.ts";
 import type { Curvature, Inverse } from "./curvature.ts";
@@ -48,29 +48,35 @@ export function descend(layout: Layout, lane: SmoothLane, here: Evaluation, limi
 		accepted &&
 		penalize(here.loss, coefficients) > penalize(accepted.loss, accepted.coefficients) + slack
 	) {
-		const shortened = add(accepted.coefficients, add(coefficients, accepted.coefficients, -1), BACKTRACKING);
+		const shortened = moveAlong(
+			accepted.coefficients,
+			moveAlong(coefficients, accepted.coefficients, -1),
+			BACKTRACKING,
+		);
 		const decrement = Number.POSITIVE_INFINITY;
 		return { lane: { ...lane, coefficients: shortened }, decrement, finish: () => accepted.coefficients };
 	}
 
 	const isExact = outputs === 1 && (layout.blocks[0]?.terms.length ?? 0) === layout.terms.length;
 	const latest = accepted && {
-		step: add(coefficients, accepted.coefficients, -1),
-		change: add(here.gradient, accepted.gradient, -1),
+		step: moveAlong(coefficients, accepted.coefficients, -1),
+		change: moveAlong(here.gradient, accepted.gradient, -1),
 	};
 	const history = latest && !isExact ? [...lane.history, latest].slice(-HISTORY_STEPS) : [];
 	const propose = (variances: Float64Array, factor: number) => {
 		const penalties = listPenalties(layout, variances, factor * here.dispersion);
 		const inverse = here.curvature.invert(penalties);
-		const gradient = add(here.gradient, weigh(penalties, coefficients), 1);
+		const gradient = moveAlong(here.gradient, weigh(penalties, coefficients), 1);
 		const pairs = history.map(({ step, change }) => ({
 			step,
-			change: add(change, weigh(penalties, step), 1),
+			change: moveAlong(change, weigh(penalties, step), 1),
 		}));
 		const direction = applyHistory(inverse, pairs, gradient, isExact ? 1 : 0.5);
 		const longest = direction.reduce((most, value) => Math.max(most, Math.abs(value)), 0);
 		const share = lane.loss === "squared" ? 1 : Math.min(1, MAX_STEP / longest);
-		const point = add(coefficients, direction, -share).map((value) => limitSize(value, MAX_COEFFICIENT));
+		const point = moveAlong(coefficients, direction, -share).map((value) =>
+			limitSize(value, MAX_COEFFICIENT),
+		);
 		return { point, inverse, decrement: Math.abs(dot(gradient, direction)) / here.dispersion };
 	};
 
@@ -113,7 +119,7 @@ function applyHistory(
 	let rest = gradient;
 	for (const { step, change } of pairs.toReversed()) {
 		shares.unshift(dot(step, rest) / dot(step, change));
-		rest = add(rest, change, -shares[0]!);
+		rest = moveAlong(rest, change, -shares[0]!);
 	}
 	const last = pairs.at(-1);
 	const scale = last
@@ -121,10 +127,6 @@ function applyHistory(
 		: firstScale;
 	let direction: Float64Array = inverse.solve(rest).map((value) => scale * value);
 	for (const [i, { step, change }] of pairs.entries())
-		direction = add(direction, step, shares[i]! - dot(change, direction) / dot(step, change));
+		direction = moveAlong(direction, step, shares[i]! - dot(change, direction) / dot(step, change));
 	return direction;
-}
-
-function add(from: Float64Array, direction: Float64Array, share: number): Float64Array {
-	return from.map((value, at) => value + share * direction[at]!);
 }

@@ -1,8 +1,9 @@
 import { readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
 import { gossipDegree, mixingRadius } from "#src/techniques/training/gossip/settings.ts";
-import { checkJobSpec, parseJobSpec, resolveJobSpec } from "#src/techniques/training/job/jobSpec.ts";
+import { checkJobSpec, resolveJobSpec } from "#src/techniques/training/job/jobSpec.ts";
 import { planJob } from "#test/src/catalog/jobPlan.ts";
+import { parseJobSpec } from "./parseJob.ts";
 
 const WHO = { participants: 8, corruption: 1, minimumSurvivors: 6 };
 

@@ -1,14 +1,10 @@
 import { describe, expect, it } from "vitest";
 import { AlthingError } from "#crypto/error.ts";
 import { inputCount } from "#src/data/features/featureEncoder.ts";
-import {
-	checkJobSpec,
-	jobSpecHash,
-	parseJobSpec,
-	resolveJobSpec,
-} from "#src/techniques/training/job/jobSpec.ts";
+import { checkJobSpec, jobSpecHash, resolveJobSpec } from "#src/techniques/training/job/jobSpec.ts";
 import { modelChoiceSchema, modelFor, requireTokens } from "#src/techniques/training/job/modelChoice.ts";
 import { optimizerOf } from "#src/techniques/training/job/trainingChoice.ts";
+import { parseJobSpec } from "./parseJob.ts";
 
 const GOOD = `name: digits
 technique: federated_learning
