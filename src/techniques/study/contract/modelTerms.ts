@@ -23,6 +23,8 @@ export interface TermTotal {
 	readonly total: number;
 	/** The most that one record can change a sum. A level has none. */
 	readonly reach?: number;
+	/** Stands for the rarest cell of an interaction of categories. That is not counted, and so taken to be one record. */
+	readonly isCrossed?: true;
 }
 
 /** Over the complete records, without weights. */

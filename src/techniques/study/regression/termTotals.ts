@@ -9,7 +9,7 @@ import type { Guarded } from "./guards.ts";
 import { readLine } from "./lines.ts";
 import type { Moments } from "./moments.ts";
 
-/** Leaves out interactions and the bases of curves, whose totals would often be close by chance. */
+/** Does not count interactions and the bases of curves, whose totals would often be close by chance. */
 export function listTermTotals({ design, terms: moments, response, records }: Guarded): TermTotal[] {
 	const terms = design.terms.map((term, at) => ({ ...term, ...moments[at]! }));
 	const mainEffects = terms.filter(({ label }) => label !== "" && !label.includes(":"));
@@ -25,6 +25,8 @@ export function listTermTotals({ design, terms: moments, response, records }: Gu
 		);
 		return countLevels(first.columns, own, records, names);
 	});
+	for (const { label, columns, isIndicator } of terms)
+		if (isIndicator && label.includes(":")) ofTerms.push({ columns, total: 1, isCrossed: true });
 	if (response.spread === 0) return ofTerms;
 
 	const columns = listOutcomeColumns(design.formula);

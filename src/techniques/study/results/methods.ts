@@ -51,7 +51,7 @@ function analysisSentence(answer: AnalysisAnswer, at: number, context: Context):
 	if ("refused" in answer)
 		return `Analysis ${at + 1} was ${answer.refused.code === HELD ? "held for a privacy officer" : "refused"} and has no result.`;
 	const selection = selectionText(context.spec);
-	const rounding =
-		isRounded(answer) || context.size ? " Its results were rounded to protect a few records." : "";
+	const rounded = isRounded(answer) ? "results" : context.size && "counts";
+	const rounding = rounded ? ` Its ${rounded} were rounded to protect a few records.` : "";
 	return `In analysis ${at + 1} (${selection === undefined ? "" : `${selection}: `}${countsText(answer, context)}), we ${kindOf(answer).presentation.method(answer, context)}.${rounding}`;
 }

@@ -16,7 +16,8 @@ export interface NamedTotal extends Omit<TermTotal, "columns"> {
 }
 
 export function nameTotals(totals: readonly TermTotal[], { listSources }: Rules): NamedTotal[] {
-	return totals.map(({ columns, ...total }) => ({ ...total, sources: listSources!(columns) }));
+	const counted = totals.filter(({ isCrossed }) => !isCrossed);
+	return counted.map(({ columns, ...total }) => ({ ...total, sources: listSources!(columns) }));
 }
 
 /**

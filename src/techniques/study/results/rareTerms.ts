@@ -14,17 +14,10 @@ const RARE_SHARE = 0.25;
  * @param units those of the whole fit
  */
 export function countTermUnits({ coefficients, termTotals = [], records }: Fit, units: number): number[] {
-	const listTotals = (term: string) =>
-		termTotals.filter(({ columns }) => columns.some((one) => hasColumn(term, one)));
-	// A fit has no totals of an interaction's cells, any of which may be rare however common its levels are.
-	const interactions = coefficients.flatMap(({ term }) => (term.includes(":") ? [listTotals(term)] : []));
-	const crossed = interactions.filter((own) => own.every(mayCountLevel)).flat();
-	const shares = coefficients.map(({ term }) =>
-		Math.min(
-			1,
-			...listTotals(term).map((own) => (crossed.includes(own) ? 1 / records : findShare(own, records))),
-		),
-	);
+	const shares = coefficients.map(({ term }) => {
+		const own = termTotals.filter(({ columns }) => columns.some((column) => term.includes(column)));
+		return Math.min(1, ...own.map((total) => findShare(total, records)));
+	});
 	return coefficients.map(({ term }, at) => {
 		// An intercept or a threshold describes the reference levels, any of which may be the rare one.
 		const share = /Intercept|\|/.test(term) ? Math.min(...shares) : shares[at]!;
@@ -40,9 +33,4 @@ function findShare(own: TermTotal, records: number): number {
 	if (own.reach === undefined) return own.total / records;
 	const upper = Math.abs(own.total / records) % 1;
 	return mayCountLevel(own) && upper > 0 ? Math.min(upper, 1 - upper) : 1;
-}
-
-/** A level follows its column's name, so only the start is checked: `stageII` is no term of `age`. */
-function hasColumn(term: string, column: string): boolean {
-	return new RegExp(`(?<![\\p{L}\\p{N}_.])${RegExp.escape(column)}`, "u").test(term);
 }

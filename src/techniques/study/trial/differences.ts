@@ -70,7 +70,11 @@ function isRepeated({ gives, weighting, values, summarized }: Part, other: Part)
 
 /** Neither the order of the terms, nor `factor()`, nor a horizon makes another model. */
 function nameTerms(values: Part["values"]): string {
-	return String(values.map(({ cut, registered, key }) => cut?.whole.name ?? registered?.name ?? key).sort());
+	const names = values.map(({ role, cut, registered, name }) => {
+		const factors = (cut?.whole.name ?? registered?.name ?? name).split(":");
+		return [role, ...factors.sort()].join();
+	});
+	return String(names.sort());
 }
 
 /**

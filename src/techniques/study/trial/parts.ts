@@ -52,7 +52,7 @@ export interface Part {
 	readonly gives: Summed["gives"];
 	/** Its dataset's name. Absent unless it belongs to a study, which the gate can round. */
 	readonly gated?: string | undefined;
-	/** A digest of the propensity model that gives its weights. */
+	/** The columns of the propensity model that gives its weights, if any does. */
 	readonly weighting: string;
 	readonly values: readonly Value[];
 	/** The registered columns that its values are computed from. */
@@ -220,7 +220,7 @@ function triedJob(
 			const conditions = origins.sourcesOf([...origins.cohortColumns, ...(selection?.columns ?? [])]);
 			const key = digestOf([derivation, definition]);
 			const codings = origins.codeSelection(own, Object.values(name.onePerPerson ?? {}));
-			const weighting = digestOf([analyses[weightsFrom ?? -1]?.definition]);
+			const weighting = analyses[weightsFrom ?? -1]?.sets[0]?.columns.toSorted().join() ?? "";
 			const shared = { ...standing, place, conditions, gated, weighting, codings, readJob: read };
 			return sets.map((set, at) =>
 				partOf(

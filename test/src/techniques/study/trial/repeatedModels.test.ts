@@ -39,8 +39,22 @@ it("does not hold a weighted model after its propensity model gained a term", as
 	expect(await listFindings([IPW, weighted], [{ ...IPW, formula: "arm ~ age" }, weighted])).toEqual([]);
 });
 
+it("holds weighted curves without the patient, whatever their weights are called", async () => {
+	const weigh = (name: string, keys = {}) => [
+		{ ...IPW, name, formula: "arm ~ age + cd4" },
+		{ ...CURVES, weights: name, ...keys },
+	];
+	expect(await listFindings(weigh("other", COMPLETE), weigh("ipw"))).toHaveLength(1);
+});
+
 it.each([
 	["its terms in another order", logistic("arm + age"), logistic("age + arm", COMPLETE)],
+	["an interaction in another order", logistic("arm * grade"), logistic("grade * arm", COMPLETE)],
+	[
+		"a computed event and a horizon",
+		{ ...COX, formula: "Surv(days, died == 1) ~ arm" },
+		{ ...COX, formula: "Surv(days, died == 1) ~ arm", horizon: 3000, ...COMPLETE },
+	],
 	["a category in factor()", logistic("grade"), logistic("factor(grade)", COMPLETE)],
 	["a horizon after the last event", COX, { ...COX, horizon: 3000, ...COMPLETE }],
 ])("holds one model with %s", async (_, all, fewer) => {
@@ -67,17 +81,20 @@ it.each([
 });
 
 it.each<[string[], string, number[]]>([
-	[["no", "yes"], "a * b + y", [10, 10, 10, 1240, 10]],
+	[["no", "yes"], "a * b + dose", [10, 10, 10, 1240, 10]],
+	[["no", "yes"], "0 + a:b", [10, 10, 10, 10]],
+	[["no", "yes"], "I(dose > 45) * b + dose", [10, 10, 10, 10, 10]],
+	[["1:1", "1:2"], "a + b", [1240, 1240, 1240]],
 	[["I", "II", "III"], "a * b", [10, 10, 10, 10, 10, 10]],
 	[["no", "yes"], "a + a:b", [10, 10, 10, 10]],
-	[["no", "yes"], "b * y", [1240, 1240, 1240, 1240]],
-])("rounds the levels %j in %s as if a cell had few records", async (levels, terms, units) => {
+	[["no", "yes"], "b * dose", [1240, 1240, 1240, 1240]],
+])("rounds the levels %j in %s by the units %j", async (levels, terms, units) => {
 	const cells = levels.flatMap((a) => ["no", "yes"].map((b) => ({ a, b })));
 	const rows = cells.flatMap((cell, at) => Array.from({ length: at === 0 ? 40 : 400 }, () => cell));
 	const table = {
 		a: rows.map(({ a }) => a),
 		b: rows.map(({ b }) => b),
-		y: rows.map((_, row) => 20 + (row % 53)),
+		dose: rows.map((_, row) => 20 + (row % 53)),
 		died: rows.map((_, row) => Number(row % 7 < 3)),
 	};
 	const [result] = await runInTurn(table, [[logistic(terms)]]);
