@@ -54,13 +54,19 @@ export function withComparisons<Spec extends ComparedSpec, Result extends Analys
 			);
 			return [...new Set([...own, ...further]), ...listRevealedSums(spec)];
 		},
-		// A crude model has some of the whole model's terms, on the same rows.
-		summed: (spec, setting) => [
-			...kind.summed(spec, setting),
-			...plan(spec, setting).subgroups.flatMap(({ spec: own, levels: { column, term } }) =>
-				kind.summed(own, setting).map((set) => ({ ...set, subject: { column: column ?? term } })),
-			),
-		],
+		summed(spec, setting) {
+			const [own, { crude, subgroups }] = [kind.summed(spec, setting), plan(spec, setting)];
+			const listSets = (model: { spec: Spec }, column: string) =>
+				kind.summed(model.spec, setting).map((set) => ({ ...set, subject: { column } }));
+			return [
+				...own,
+				...subgroups.flatMap((model) => listSets(model, model.levels.column ?? model.levels.term)),
+				// A crude model has the whole model's rows.
+				...crude
+					.flatMap((model) => listSets(model, model.term))
+					.map((set) => ({ ...set, columns: own[0]!.columns })),
+			];
+		},
 		countRefits(spec, setting) {
 			const { crude, subgroups } = plan(spec, setting);
 			const own = kind.countRefits?.(spec, setting);

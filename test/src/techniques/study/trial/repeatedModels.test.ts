@@ -39,6 +39,10 @@ it("does not hold a weighted model after its propensity model gained a term", as
 	expect(await listFindings([IPW, weighted], [{ ...IPW, formula: "arm ~ age" }, weighted])).toEqual([]);
 });
 
+it("does not hold the crude models of one fit", async () => {
+	expect(await listFindings([logistic("arm + grade + bmi", { crude: true }), CURVES, COX])).toEqual([]);
+});
+
 it("holds weighted curves without the patient, whatever their weights are called", async () => {
 	const weigh = (name: string, keys = {}) => [
 		{ ...IPW, name, formula: "arm ~ age + cd4" },
@@ -55,6 +59,7 @@ it.each([
 		{ ...COX, formula: "Surv(days, died == 1) ~ arm" },
 		{ ...COX, formula: "Surv(days, died == 1) ~ arm", horizon: 3000, ...COMPLETE },
 	],
+	["`crude`", logistic("arm"), logistic("arm + bmi", { crude: true })],
 	["a category in factor()", logistic("grade"), logistic("factor(grade)", COMPLETE)],
 	["a horizon after the last event", COX, { ...COX, horizon: 3000, ...COMPLETE }],
 ])("holds one model with %s", async (_, all, fewer) => {
