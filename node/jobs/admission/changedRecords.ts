@@ -79,7 +79,8 @@ function compareRecords(
 
 	// A few persons may have many rows.
 	const persons = now.persons ? now.persons.training + now.persons.heldOut : rowsOf(now);
-	const growth = Math.abs(Number(content.split("/")[1]) - Number(now.content.split("/")[1]));
+	// A database grows without notice, and a trainer's digest has no size.
+	const growth = Math.abs(Number(content.split("/")[1]) - Number(now.content.split("/")[1])) || rows;
 	// A large delivery can add a single record to a cohort, and the gate compares only studies.
 	const areUngated = [job, other].every(hasUngatedCohort);
 	if (growth >= (smallestCell * rowsOf(now)) / persons && !areUngated) return [];

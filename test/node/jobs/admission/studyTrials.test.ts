@@ -192,6 +192,16 @@ it.each([
 	},
 );
 
+it.each([
+	[100, true],
+	[90, false],
+])("after a job on %i other records of a trainer, holds a job on 100: %s", async (rows, isHeld) => {
+	const { trials, others, notes } = trialsWith(() => []);
+	others.push(jobWith("earlier", { ownResponse: { accept: true } }));
+	notes.earlier = { rows, content: "0a1b/c2d3" };
+	expect(await trials.holds(jobWith("new"))).toBe(isHeld);
+});
+
 const SIX = Array.from({ length: 6 }, () => spec.analyses[0]);
 const studyWith = (analyses: unknown[] = SIX) => ({
 	...jobWith("new"),

@@ -29,7 +29,7 @@ const data = { train: tableOf(40), heldOut: tableOf(10) };
 const GRID = { scale: 1000, coordinateBound: 2 ** 24, modulusBits: 32 };
 const ENGINE = { model: job.planned.model, trainer: {} as never };
 const STAMP = { sampleId: "one", sampling: { kind: "poisson", rate: 0.1 } } as const;
-const STREAMED = { trainingRows: 40, batches: [tableOf(4)], stamp: STAMP };
+const STREAMED = { trainingRows: 40, drawnFrom: { rows: 40, width: 2 }, batches: [tableOf(4)], stamp: STAMP };
 
 function sampler(privacy = {}, source: Partial<SampleSource> = {}, kind = "additive") {
 	const keys = { privacy: { mechanism: "distributed_gaussian", ...privacy }, model: { kind }, training: {} };
