@@ -155,7 +155,7 @@ it("applies a stated comma to the texts of all workbooks in a folder, and to no 
 	renameSync(column("0,5", 0.5), join(path, "1.xlsx"));
 	renameSync(column(1.234, 0.25, "1.234"), join(path, "2.xlsx"));
 	const schema = schemaOf({ name: { ...NUMBER, bounds: [0, 2000] } });
-	await expect(surveyed(unread(path), schema)).rejects.toThrow("as numbers, pass --decimal comma");
+	await expect(surveyed(unread(path), schema)).rejects.toThrow("numbers, pass --decimal comma");
 	expect([...(await recordsIn(unread(path, ","), schema)).features]).toEqual([0.5, 0.5, 1.234, 0.25, 1234]);
 	await expect(surveyed(unread(column("0.5", "1.234"), ","), schema)).rejects.toThrow("stated to have");
 });

@@ -348,13 +348,11 @@ describe("a delivery", () => {
 		});
 	});
 
-	it("is refused if it repeats records without their ignored column, and warns of a few", async () => {
+	it("is refused if it repeats records without their ignored column, or only a few", async () => {
 		const { name } = await add(await file(visits(numbers(20_000, 500))), VISITS);
 		const bare = visits(numbers(20_000, 500)).replace(/^\w+,/gm, "");
 		await expect(extend(name, bare)).rejects.toMatchObject({ code: "data.known_records" });
-		expect((await extend(name, visits(numbers(20_480, 500)))).warnings.join()).toContain(
-			"about 20 of delivery 1",
-		);
+		await expect(extend(name, visits(numbers(20_480, 500)))).rejects.toThrow("about 20 of delivery 1");
 	});
 
 	it("names the column whose ids return", async () => {
